@@ -107,7 +107,7 @@ func (p *Producer) commit(ctx context.Context, unsearched event.Position, first,
 		return nil, err
 	}
 	if spans.On() && !p.checking {
-		encoded = spans.Carry(encoded, spans.Current(ctx), spans.Context{}, func() bool { return true })
+		encoded = spans.Carry(encoded, spans.Current(ctx), spans.Context{})
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -37,7 +37,7 @@ func (c *Client) commitInSpan(ctx context.Context, encoded []byte, n int) (Resul
 		o.Parent = first.Trace
 	}
 	_, span := spans.Start(ctx, o)
-	result, err := c.pool.do(ctx, newCall(spans.Carry(encoded, span.Context(), spans.Context{}, func() bool { return true }), n))
+	result, err := c.pool.do(ctx, newCall(spans.Carry(encoded, span.Context(), spans.Context{}), n))
 	span.End(spans.Failure(err))
 	return result, err
 }

@@ -34,8 +34,6 @@ type Failures struct {
 	// Repairs lists the last 20 bulk repairs of each workflow, the newest first. A bulk repair retries or dismisses
 	// many failed runs.
 	Repairs []workflows.BulkProgress
-	// RepairsInBulk is true if the cluster's feature level allows StartBulkRepair and DismissRun.
-	RepairsInBulk bool
 	// Forgotten counts the failed runs that retention deleted before anybody resolved them. DismissForgottenFailures
 	// lowers the counts.
 	Forgotten []workflows.ForgottenFailures
@@ -58,7 +56,7 @@ type FailureGroup struct {
 // Failures counts the unresolved failures of a workflow. An empty name selects all workflows that the client may read.
 func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error) {
 	m, err := nodes.Invoke(ctx, c.cluster.Ask, repairsListFailures, &edriv1.ListFailuresRequest{Workflow: workflow})
-	f := Failures{Complete: m.GetComplete(), RepairsInBulk: m.GetRepairsInBulk()}
+	f := Failures{Complete: m.GetComplete()}
 	f.OtherErrors, f.Steps = map[string][]string{}, map[string][]workflows.FailedStep{}
 	for _, g := range m.GetGroups() {
 		f.Groups = append(f.Groups, failureGroupOf(g))

@@ -48,8 +48,6 @@ type RepairPreview struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Risks lists all risks of the retry or reset, whether the caller has accepted them or not.
 	Risks []workflows.Risk `json:"risks,omitempty"`
-	// ChecksRisks is false if the node is too old to check a retry or reset for risks.
-	ChecksRisks bool `json:"-"`
 }
 
 // Unaccepted returns the risks that are not in the given set, both as a list and as a set of their kinds. It omits
@@ -150,7 +148,7 @@ func riskOf(m *edriv1.RepairRisk) workflows.Risk {
 
 func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepairRequest) (RepairPreview, error) {
 	m, err := nodes.Invoke(ctx, c.cluster.Ask, repairsPreview, request)
-	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings(), ChecksRisks: m.GetChecksRisks()}
+	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings()}
 	for _, risk := range m.GetRisks() {
 		preview.Risks = append(preview.Risks, riskOf(risk))
 		// The node also lists each risk as a warning. Remove the duplicate.

@@ -974,7 +974,8 @@ func (x *StopBackfill) GetBatch() uint64 {
 }
 
 // AppendLater appends an event at a time, in nanoseconds since 1970, or at once where
-// that has passed. The same event again is a duplicate, as long as it waits.
+// that has passed. The same event again is a duplicate. Without id_per_time, a known id with
+// another due time is refused with id_conflict.
 type AppendLater struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`

@@ -28,9 +28,10 @@ const (
 type Consistency int32
 
 const (
-	// What the node has applied; the same as STALE.
+	// The same as LINEARIZABLE, except in a tail and with a minimum position.
 	Consistency_CONSISTENCY_UNSPECIFIED Consistency = 0
-	Consistency_CONSISTENCY_STALE       Consistency = 1
+	// What the node has applied.
+	Consistency_CONSISTENCY_STALE Consistency = 1
 	// All that was acknowledged before the read began.
 	Consistency_CONSISTENCY_LINEARIZABLE Consistency = 2
 )
@@ -2338,7 +2339,7 @@ type CreateSubscription struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Config *SubscriptionConfig    `protobuf:"bytes,2,opt,name=config,proto3" json:"config,omitempty"`
-	// The first event to deliver. Must be given.
+	// The first event to deliver. The call Create needs none if the subscription exists, or matches no stored event.
 	Start *Start `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
 	// The subscription may be there already; then only its config is changed.
 	Ensure bool `protobuf:"varint,4,opt,name=ensure,proto3" json:"ensure,omitempty"`
@@ -6488,7 +6489,8 @@ func (*StatusRequest) Descriptor() ([]byte, []int) {
 type StatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node that answers.
-	NodeId  string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// A caller that may not read the status only gets a lower bound, such as "0.8". Nodes before 0.8 give it none.
 	Version string `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
 	Epoch   []byte `protobuf:"bytes,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// "leader", "follower", "candidate", "starting".
@@ -8896,9 +8898,8 @@ type Delivery struct {
 	RequestDeadline int64 `protobuf:"varint,6,opt,name=request_deadline,json=requestDeadline,proto3" json:"request_deadline,omitempty"`
 	// This is the last attempt: a failure moves the event to the dead letters.
 	Last bool `protobuf:"varint,7,opt,name=last,proto3" json:"last,omitempty"`
-	// The effect id is SUBSCRIPTION/EFFECT_KEY. A member asks for the key with the header
-	// "Edri-Effect-Keys: true". Without a key, the effect id is
-	// SUBSCRIPTION/GENERATION/POSITION, and generation may differ from the subscription's.
+	// The effect id is SUBSCRIPTION/EFFECT_KEY. A node of 0.7.0 sends the key only to a member with the header
+	// "Edri-Effect-Keys: true".
 	EffectKey string `protobuf:"bytes,8,opt,name=effect_key,json=effectKey,proto3" json:"effect_key,omitempty"`
 	// The default ids of the handler's events begin with this key; empty: with effect_key. All requests
 	// of one call have one effect_key, but each has its own event_key.

@@ -1971,7 +1971,7 @@ type WorkRequest struct {
 	Resumes bool `protobuf:"varint,21,opt,name=resumes,proto3" json:"resumes,omitempty"`
 	// Of the first: the language and version of its SDK, such as "go 1.2.0".
 	Sdk string `protobuf:"bytes,30,opt,name=sdk,proto3" json:"sdk,omitempty"`
-	// Of the first: the rules with which the worker begins runs, if they are above 5.
+	// Of the first: the rules with which the worker begins runs. The leader refuses a worker with workflows and rules below 7.
 	FirstRules    uint32 `protobuf:"varint,31,opt,name=first_rules,json=firstRules,proto3" json:"first_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

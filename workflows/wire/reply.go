@@ -83,7 +83,7 @@ func EncodeAdvance(a *workflows.Advance) ([]byte, error) {
 	}
 	for _, op := range effects {
 		// EncodeEffects returns each operation as the field Commit.ops. Encode it again as Advancing.effects.
-		f := wire.Walk(spans.Carry(op, spans.Context{Parent: a.TraceParent, State: a.TraceState}, spans.Context{}, func() bool { return true }))
+		f := wire.Walk(spans.Carry(op, spans.Context{Parent: a.TraceParent, State: a.TraceState}, spans.Context{}))
 		for f.Next() {
 			if b, ok := f.Bytes(7); ok {
 				body = wire.AppendMessage(body, 2, b)

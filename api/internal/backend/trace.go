@@ -24,7 +24,7 @@ func (s *Service) CarryTrace(ctx context.Context, commit []byte) []byte {
 		return commit
 	}
 	trace, _ := ctx.Value(traceKey{}).(spans.Context)
-	carried := spans.Carry(commit, trace, spans.Context{}, func() bool { return true })
+	carried := spans.Carry(commit, trace, spans.Context{})
 	if len(carried) > s.Config.Limits.Commit {
 		return commit
 	}

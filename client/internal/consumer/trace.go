@@ -35,7 +35,7 @@ func (m *member) traceEffects(d *delivery, effects []byte, mayStart bool) []byte
 	}
 	cause := spans.OfEvent(&d.Event)
 	if d.span == nil {
-		return spans.Carry(effects, cause, spans.Context{}, func() bool { return true })
+		return spans.Carry(effects, cause, spans.Context{})
 	}
-	return spans.Carry(effects, d.span.Context(), cause, func() bool { return true })
+	return spans.Carry(effects, d.span.Context(), cause)
 }

@@ -114,9 +114,9 @@ func field(message []byte, number uint32) []byte {
 }
 
 // Carry returns an encoded commit in which c is the context of each event and start that has none. It also replaces
-// the context inherited, unless that is zero. starts is asked whether the cluster takes the context of a start.
+// the context inherited, unless that is zero.
 // The given bytes are not changed. They are returned if the result would exceed the default limit of a commit.
-func Carry(commit []byte, c, inherited Context, starts func() bool) []byte {
+func Carry(commit []byte, c, inherited Context) []byte {
 	if c.IsZero() {
 		return commit
 	}
@@ -126,7 +126,7 @@ func Carry(commit []byte, c, inherited Context, starts func() bool) []byte {
 		case !f.Next():
 		case f.Number == ops.StartRun:
 			return wire.Rewrite(op, f.Number, func(start []byte) []byte {
-				if !lacksContext(start) || !starts() {
+				if !lacksContext(start) {
 					return start
 				}
 				return wire.AppendBytes(wire.AppendBytes(start[:len(start):len(start)], startParent, c.Parent), startParent+1, c.State)

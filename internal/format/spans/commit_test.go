@@ -21,8 +21,6 @@ var (
 	span  = spans.Context{Parent: "00-0123456789abcdef0123456789abcdef-3333333333333333-00", State: "new=2"}
 )
 
-func always() bool { return true }
-
 func message(t testing.TB, trace spans.Context, attributes int) *edriv1.CloudEvent {
 	e := event.Event{ID: "1", Source: "/a", Type: "a", Data: []byte("data"), Extensions: map[string]event.Value{}}
 	for i := range attributes {
@@ -62,24 +60,22 @@ func encode(t testing.TB, m proto.Message) []byte {
 func TestCarryChangesOnlyMissingAndInheritedTraces(t *testing.T) {
 	t.Parallel()
 	var none spans.Context
-	for starts, start := range map[bool]spans.Context{true: span, false: none} {
-		before := encode(t, commit(t, none, cause, none))
-		given := slices.Clone(before)
-		carried := spans.Carry(given, span, cause, func() bool { return starts })
-		got := new(edriv1.Commit)
-		if err := proto.Unmarshal(carried, got); err != nil {
-			t.Fatal(err)
-		}
-		if want := commit(t, span, span, start); !proto.Equal(got, want) || !bytes.Equal(given, before) {
-			t.Errorf("got %v, want %v, and the given bytes as they were", got, want)
-		}
-		var traces []spans.Context
-		for item := range spans.Items(carried) {
-			traces = append(traces, item.Trace)
-		}
-		if want := []spans.Context{own, own, span, span, span, span, start, cause}; !slices.Equal(traces, want) {
-			t.Errorf("Items found %v, want %v", traces, want)
-		}
+	before := encode(t, commit(t, none, cause, none))
+	given := slices.Clone(before)
+	carried := spans.Carry(given, span, cause)
+	got := new(edriv1.Commit)
+	if err := proto.Unmarshal(carried, got); err != nil {
+		t.Fatal(err)
+	}
+	if want := commit(t, span, span, span); !proto.Equal(got, want) || !bytes.Equal(given, before) {
+		t.Errorf("got %v, want %v, and the given bytes as they were", got, want)
+	}
+	var traces []spans.Context
+	for item := range spans.Items(carried) {
+		traces = append(traces, item.Trace)
+	}
+	if want := []spans.Context{own, own, span, span, span, span, span, cause}; !slices.Equal(traces, want) {
+		t.Errorf("Items found %v, want %v", traces, want)
 	}
 }
 
@@ -91,7 +87,7 @@ func TestAnEventWithItsOwnTraceStateStaysAsItIs(t *testing.T) {
 		e := event.Event{ID: "1", Source: "/a", Type: "a", Extensions: attributes}
 		before := wire.AppendAppendOp(nil, "s", int64(event.ExpectAny), event.AppendEvent(nil, &e))
 		for _, inherited := range []spans.Context{{}, cause} {
-			if got := spans.Carry(before, span, inherited, always); !bytes.Equal(got, before) {
+			if got := spans.Carry(before, span, inherited); !bytes.Equal(got, before) {
 				t.Errorf("got %q, want %q", got, before)
 			}
 		}
@@ -107,7 +103,7 @@ func TestATraceIsLeftOutIfThereIsNoRoom(t *testing.T) {
 	large.Data = &edriv1.CloudEvent_BinaryData{BinaryData: make([]byte, event.DefaultLimits().Commit-100)}
 	for _, e := range []*edriv1.CloudEvent{full, large} {
 		before := encode(t, &edriv1.Commit{Ops: []*edriv1.Op{{Op: &edriv1.Op_Append{Append: &edriv1.Append{Event: e}}}}})
-		if !bytes.Equal(spans.Carry(before, span, spans.Context{}, always), before) {
+		if !bytes.Equal(spans.Carry(before, span, spans.Context{}), before) {
 			t.Errorf("an event of %d attributes in %d bytes got a trace", len(e.Attributes), len(before))
 		}
 	}
@@ -135,8 +131,8 @@ func FuzzCarryIsDoneAfterOnePass(f *testing.F) {
 	f.Add(encode(f, commit(f, spans.Context{}, cause, spans.Context{})))
 	f.Add([]byte{7<<3 | 2, 2, 1<<3 | 2, 9})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		once := spans.Carry(b, span, cause, always)
-		if twice := spans.Carry(once, span, cause, always); !bytes.Equal(once, twice) {
+		once := spans.Carry(b, span, cause)
+		if twice := spans.Carry(once, span, cause); !bytes.Equal(once, twice) {
 			t.Errorf("got %x, then %x", once, twice)
 		}
 		for range spans.Items(b) {

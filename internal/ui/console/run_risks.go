@@ -19,9 +19,7 @@ func (d *dialog) askRisks(p client.RepairPreview, taken workflows.Risks) {
 	for _, line := range p.Warnings {
 		d.Text += " Warning: " + line + "."
 	}
-	if p.ChecksRisks {
-		d.Fields = append(d.Fields, strictField)
-	}
+	d.Fields = append(d.Fields, strictField)
 	left, kinds := p.Unaccepted(taken)
 	for kind := range kinds.Kinds() {
 		var reasons []string

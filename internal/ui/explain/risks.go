@@ -52,7 +52,7 @@ func RetryOneOfMany(ctx context.Context, c *client.Client, run client.RunID, wit
 	if left, kinds := with.Accept.Left(p.Risks); kinds != 0 {
 		return SkipForRisks(left)
 	}
-	with.Strict = p.ChecksRisks
+	with.Strict = true
 	_, err = Retry(ctx, c, run, with)
 	return err
 }

@@ -101,7 +101,7 @@ func (f *riskFlags) choose(ctx context.Context, run client.RunID, preview explai
 	}
 	c.accept |= f.meantByFilter(run, c.preview.Risks)
 	// A risk that comes after the preview must not slip through.
-	c.strict = c.strict || (many || asks) && c.preview.ChecksRisks
+	c.strict = c.strict || many || asks
 	switch left, kinds := c.preview.Unaccepted(c.accept | f.implied); {
 	case kinds == 0, len(c.preview.Undecided) > 0: // the repair's refusal names that work
 	case many:
