@@ -324,7 +324,7 @@ func testTransactions(t *testing.T, g *gate) {
 	g.must("ann", "Keys/Transact", `{"then":[`+put+`,{"get":{"bucket":"ann","key":"k"}}]}`)
 }
 
-// The header is for fields that older nodes refuse in a frame.
+// The workers of 0.7.0 send some fields of their first frame in a header.
 func testWorkerHeader(t *testing.T, g *gate) {
 	header, err := proto.Marshal(&edriv1.WorkRequest{Workflows: []*edriv1.WorkflowVersion{{Type: "w", Version: 1}}})
 	if err != nil {

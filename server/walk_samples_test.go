@@ -123,7 +123,7 @@ var samples = map[protoreflect.Name]string{
 	"GetRunRequest":           `{"id":"r"}`,
 	"WaitRunRequest":          `{"id":"r","wait":1}`,
 	"WaitRunsRequest":         `{"runs":[{"id":"r","wait":1}]}`,
-	"WorkRequest":             `{"worker":"w","workflows":[{"type":"w","version":1}]}`,
+	"WorkRequest":             `{"worker":"w","rules":7,"firstRules":7,"workflows":[{"type":"w","version":1}]}`,
 	"Role":                    `{"name":"r","grants":[{"may":["read"],"names":[{"object":"streams","names":["*"]}]}]}`,
 	"DeleteRoleRequest":       `{"name":"none"}`,
 	"BindRoleRequest":         `{"principal":"token/none","role":"reader"}`,

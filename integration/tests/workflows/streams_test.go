@@ -48,7 +48,7 @@ var streamCases = map[string]streamCase{
 	"Tunnels/Connect":       {"", "packets", `{"channel":1,"join":{"tunnel":1000000}}`, "not_found"},
 	"Keys/GetStream":        {"", "keys", `{"bucket":"none","key":"k"}`, "not_found"},
 	"Workflows/WaitMany":    {"", "runs", `{"id":"ended"}`, "it was enough"},
-	"Workflows/Work":        {`{"workflows":[{"type":"idle","version":1}],"credits":1}`, "advances", `{"advance":{"number":1000000,"advance":1}}`, "invalid"},
+	"Workflows/Work":        {`{"workflows":[{"type":"idle","version":1}],"credits":1,"rules":7,"firstRules":7}`, "advances", `{"advance":{"number":1000000,"advance":1}}`, "invalid"},
 	"Subscriptions/Deliver": {`{"subscription":"s"}`, "settlements", `{"id":1,"settle":{"position":1,"token":"AA=="}}`, "invalid"},
 }
 
@@ -175,7 +175,8 @@ func (s rawStreams) begin(ctx context.Context, procedure string) (more io.WriteC
 }
 
 func (s rawStreams) worker(workflow string) []byte {
-	return s.frame(fmt.Sprintf(`{"workflows":[{"type":%q,"version":1}],"credits":1}`, workflow), field(2, field(1, workflow)+"\x10\x01")+"\x20\x01")
+	const rules = "\x40\x07\xf8\x01\x07" // the fields rules and first_rules
+	return s.frame(fmt.Sprintf(`{"workflows":[{"type":%q,"version":1}],"credits":1,"rules":7,"firstRules":7}`, workflow), field(2, field(1, workflow)+"\x10\x01")+"\x20\x01"+rules)
 }
 
 // Every two-way stream behaves alike after a bad frame, a half-close and an abort, with a slow reader,
