@@ -10,7 +10,6 @@ var (
 	ChangedValue            = Warning{Code: "changed-value"}
 	ChangedWait             = Warning{Code: "changed-wait"}
 	ContinuedDespiteError   = Warning{Code: "continued-despite-error"}
-	CronStepTooLarge        = Warning{Code: "cron-step-too-large", Text: "a cron step exceeds its field, so the schedule fires more often: use an interval"}
 	CSVColumnType           = Warning{Code: "csv-column-type"}
 	CSVEncoding             = Warning{Code: "csv-encoding"}
 	CSVLayout               = Warning{Code: "csv-layout"}
@@ -23,7 +22,6 @@ var (
 	DoubtfulWhere           = Warning{Code: "doubtful-where"}
 	DroppedStepOption       = Warning{Code: "dropped-step-option"}
 	EarlierTunnelInput      = Warning{Code: "earlier-tunnel-input"}
-	EmptyValue              = Warning{Code: "empty-value"}
 	ErrorDetailsTooLarge    = Warning{Code: "error-details-too-large"}
 	ExportLacksFiles        = Warning{Code: "export-lacks-files"}
 	ExportMatchesNothing    = Warning{Code: "export-matches-nothing"}
@@ -39,7 +37,6 @@ var (
 	IncompletePurge         = Warning{Code: "incomplete-purge"}
 	JitterSkipsFires        = Warning{Code: "jitter-skips-fires"}
 	JSONColumnType          = Warning{Code: "json-column-type"}
-	LateWatch               = Warning{Code: "late-watch"}
 	ListIgnoresAt           = Warning{Code: "list-ignores-at"}
 	LiteralStar             = Warning{Code: "literal-star"}
 	LossyValue              = Warning{Code: "lossy-value"}
@@ -69,12 +66,8 @@ var (
 	SubscriptionHasMembers  = Warning{Code: "subscription-has-members"}
 	TargetChanged           = Warning{Code: "target-changed"}
 	TunnelLosesEffects      = Warning{Code: "tunnel-loses-effects"}
-	TunnelPartialSummary    = Warning{Code: "tunnel-partial-summary"}
 	TunnelRandomID          = Warning{Code: "tunnel-random-id"}
-	TunnelReadsAhead        = Warning{Code: "tunnel-reads-ahead"}
-	TunnelRepeatsReplies    = Warning{Code: "tunnel-repeats-replies"}
 	TunnelReplyAfterCommit  = Warning{Code: "tunnel-reply-after-commit"}
-	TunnelReplyBeforeCommit = Warning{Code: "tunnel-reply-before-commit"}
 	UntrustedProxy          = Warning{Code: "untrusted-proxy"}
 	UnusedFormKey           = Warning{Code: "unused-form-key"}
 )

@@ -37,10 +37,7 @@ export type WarningCode =
   | "traces-off"
   | "transformed-twice"
   | "tunnel-random-id"
-  | "tunnel-reads-ahead"
-  | "tunnel-repeats-replies"
   | "tunnel-reply-after-commit"
-  | "tunnel-reply-before-commit"
   | "unlisted-queue"
   | "unnamed-error"
   | "validator-returns-false";
