@@ -208,7 +208,7 @@ func TestEvictionGetsNothingDone(t *testing.T) {
 		}
 		for i := range 20 {
 			id := fmt.Sprint("r", i)
-			if got := w.kinds(id); !slices.Equal(got, []string{"started"}) {
+			if got := w.kinds(id); !slices.Equal(got, []string{"started", "code.called"}) {
 				t.Fatalf("history %q", got)
 			}
 			_ = w.Signal(id, "go", 1)

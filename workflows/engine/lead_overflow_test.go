@@ -167,7 +167,8 @@ func TestNoRunIsLeftInAnOverflow(t *testing.T) {
 		o := setupCrowdedOffice(t)
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		s := o.worker(1)
-		for ended := map[string]bool{}; len(ended) < o.started; o.wantWaiting(o.started-len(ended), 1) {
+		// After an election, the runs that may have had a worker wait in memory beside the queue.
+		for ended := map[string]bool{}; len(ended) < o.started; o.wantWaiting(o.started-len(ended), 2) {
 			id := fmt.Sprint("o-", random.IntN(o.started))
 			switch n := random.IntN(12); {
 			case n == 0:
@@ -183,7 +184,7 @@ func TestNoRunIsLeftInAnOverflow(t *testing.T) {
 				ended[id] = true
 			default:
 				o.Must(pauseRun(id, true, ""))
-				o.wantWaiting(o.started-len(ended)-1, 1)
+				o.wantWaiting(o.started-len(ended)-1, 2)
 				o.Must(pauseRun(id, false, ""))
 			}
 		}

@@ -171,7 +171,7 @@ func TestTheHostHasOnlyTheRightsOfItsWorker(t *testing.T) {
 		equal(t, status, http.StatusUnauthorized)
 	}
 	bearer := []string{"Authorization", "Bearer " + token}
-	for _, hello := range []string{`"workflows":[{"name":"other","version":1}]`, `"subscriptions":[{"name":"secret"}]`} {
+	for _, hello := range []string{`"defaults":"0.7","workflows":[{"name":"other","version":1}]`, `"subscriptions":[{"name":"secret"}]`} {
 		bye := n.connect(script{hello: hello}, bearer...).next("bye")
 		equal(t, fmt.Sprint(bye.Code, bye.Retry), "deniedfalse")
 	}
@@ -203,7 +203,7 @@ func TestANodeNeverTakesALostWorkerForOneThatHasStopped(t *testing.T) {
 	slow.Test(t)
 	n := newNode(t)
 	const workers = 20
-	hello := func(i int) string { return fmt.Sprintf(`"workflows":[{"name":"w%d","version":1}]`, i) }
+	hello := func(i int) string { return fmt.Sprintf(`"defaults":"0.7","workflows":[{"name":"w%d","version":1}]`, i) }
 	code := func(f *flow) { f.returns("%s", f.get(f.begin(`"op":"step","name":"s"`))) }
 	var runs []workflows.RunID
 	for i := range workers {

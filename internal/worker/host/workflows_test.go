@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -99,6 +100,9 @@ func TestOperationsEndAsInGo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T, h *harness) {
+				if name == "large result" {
+					h.rules = replayrules.HashedIDs // a new run is paused instead
+				}
 				h.connect(script{code: func(f *flow) { f.returns("%s", f.get(f.begin("%s", c.command))) }, step: func(body) string { return c.result }})
 				h.start("r", "")
 				h.returns("r", c.want)
