@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -19,6 +18,7 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -44,6 +44,7 @@ func TestEachRuleHoldsInEachInterface(t *testing.T) {
 
 func TestTheTableOfRulesHasEachPair(t *testing.T) {
 	t.Parallel()
+	tests := sourceOfTests(t)
 	for _, r := range rules {
 		for _, face := range interfaces {
 			if _, excepted := r.exception(face); !excepted && r.check == nil {
@@ -51,11 +52,29 @@ func TestTheTableOfRulesHasEachPair(t *testing.T) {
 			}
 		}
 		for _, test := range r.testedBy {
-			if exec.Command("grep", "-rqF", "--exclude=rules_table_test.go", "--exclude-dir=node_modules", "--exclude-dir=bin", "--exclude-dir=.git", "--exclude=*.md", test, "..").Run() != nil {
+			if !strings.Contains(tests, test) {
 				t.Errorf("%s: there is no test %q", r.name, test)
 			}
 		}
 	}
+}
+
+// sourceOfTests returns the text of the files whose tests the table may name.
+func sourceOfTests(t *testing.T) string {
+	var all strings.Builder
+	for _, pattern := range []string{
+		"../*/*_test.go", "../gateway/internal/*/*_test.go", "tests/*/*_test.go",
+		"../sdk/python/tests/flow/*.py", "../sdk/typescript/test/*.*", "../sdk/conformance/scenarios/*.yaml",
+	} {
+		files, err := filepath.Glob(pattern)
+		harness.Must(t, err)
+		for _, file := range slices.DeleteFunc(files, func(file string) bool { return filepath.Base(file) == "rules_table_test.go" }) {
+			text, err := os.ReadFile(file)
+			harness.Must(t, err)
+			all.Write(text)
+		}
+	}
+	return all.String()
 }
 
 // ruled continues as new if its input is true. It then accepts two updates, until it gets the signal "end".
@@ -255,6 +274,21 @@ func (s ruleScene) secondReminderIsNotDropped() {
 	}
 	s.succeeds("remind", "2020-01-02T00:00:00Z")
 	harness.WaitUntil(s.T, s.ctx, func() bool { return s.events() == 2 })
+}
+
+// The handler is a command that dies in its first attempt, and gives another answer in its second.
+func (s ruleScene) commandNeverMixesTwoAnswers() {
+	const answers = `cat >/dev/null; if [ "$TUNNEL_ATTEMPT" = 1 ]; then echo yes; sleep 1; kill -9 $$; fi; echo never; echo both`
+	node := s.nodes.Nodes()[0].URL()
+	harness.Must(s, s.client.Subscribe(s.ctx, event.Subscription{Name: s.name, Stream: s.name}, managers.Start{}))
+	handler := cluster.NewProcess("handler", filepath.Join(s.TempDir(), "handler.log"), s.nodes.Edri(), []string{"EDRI_URL=" + node},
+		"tunnel", "serve", "--subscription", s.name, "--lines", "--", "sh", "-c", answers)
+	harness.Must(s, handler.Start())
+	defer func() { harness.Must(s, handler.Kill()) }()
+	out := harness.Edri(s.T, node, []byte("both?\n"), "tunnel", "open", "--stream", s.name, "--type", "chat", "--kept", "--lines")
+	if refused := out.Code != 0 && out.Stdout == "yes\n"; !refused && out.Stdout != "never\nboth\n" {
+		s.Errorf("got %+v, want an error or only the second answer", out)
+	}
 }
 
 // A node that is cut off cannot know the latest writes. The check stops the other two nodes while it reads.
