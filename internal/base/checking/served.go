@@ -20,7 +20,7 @@ func AddServed(folder string, workflows []string) error {
 	return errors.Join(err, f.Close())
 }
 
-// Served returns the workflows in the ServedFile of a folder. Programs of release 0.6 and earlier write no such file.
+// Served returns the workflows in the ServedFile of a folder.
 func Served(folder string) ([]string, error) {
 	text, err := os.ReadFile(filepath.Join(folder, ServedFile))
 	return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' }), err

@@ -1,4 +1,4 @@
-// Package feature names what each feature level of a cluster changes.
+// Package feature names the changes of each feature level of a cluster that code asks about.
 //
 // The level is part of the replicated state. It decides which operations the log may contain,
 // and what effect they have. The leader raises it when the binaries of all members support more,
@@ -24,12 +24,8 @@ const (
 
 // Level 2, closed.
 const (
-	// BoundCommits makes a follower name the term in which the leader may propose forwarded commits.
-	BoundCommits = 2
 	// StreamsInWindow makes the deduplication window remember the stream of each event, and purges.
 	StreamsInWindow = 2
-	// Unsearched lets a commit say where its caller stopped searching the history for duplicates.
-	Unsearched = 2
 	// LongNames raises the limit for names in events, and for streams that are named after them,
 	// from event.MaxNameBytes to event.MaxStreamBytes.
 	LongNames = 2
@@ -38,16 +34,9 @@ const (
 	// PausedRestore adds the setting that keeps a restored cluster paused.
 	PausedRestore = 2
 
-	// ForgetDeadLetters lets the leader delete old dead letters whose events retention has ended.
-	ForgetDeadLetters = 2
-
-	// CronDialects allows expressions with tabs, and with the weekdays of crontabs.
-	CronDialects = 2
 	// BackfillOverlap gives a backfill its own overlap policy. A backfill waits for running work,
 	// where level 1 skipped times.
 	BackfillOverlap = 2
-	// StopBackfill adds the operation that stops a backfill.
-	StopBackfill = 2
 	// ReplaceWaits makes a fire that replaces earlier fires drop the buffered ones, and wait until
 	// the canceled runs have ended.
 	ReplaceWaits = 2
@@ -66,12 +55,6 @@ const (
 	ReplayRules = 2
 	// WorkflowVersions lets a person or the leader choose a workflow's version, and move runs to it.
 	WorkflowVersions = 2
-	// WorkerLoad lets workers report their load to the leader.
-	WorkerLoad = 2
-	// AwaitedSignals lets an advance name the signals that the code waits for.
-	AwaitedSignals = 2
-	// AwaitAfter lets a run wait for an event that may be in the history already.
-	AwaitAfter = 2
 	// CancelDelayedRuns ends a canceled run at once if it still waits for its delay.
 	CancelDelayedRuns = 2
 	// EndDespiteOwnEntries lets a run end although its last advance added entries to its inbox.
@@ -82,49 +65,23 @@ const (
 
 // Level 3, closed.
 const (
-	// APIOverRaftPort lets nodes call each other's API over the Raft port.
-	APIOverRaftPort = 3
-	// PackedSegments lets nodes compress sealed segments. Older binaries cannot read such files.
-	PackedSegments = 3
 	// PrincipalsInSeals adds the caller, the editions and refused events to the seal of a commit.
 	PrincipalsInSeals = 3
-	// Access adds the operations on roles, tokens and revoked keys.
-	Access = 3
 	// Audit makes each change of the cluster leave an event in the audit stream. A new cluster's
 	// first changes leave none, because they come before the level rises.
 	Audit = 3
-	// EventTypes adds the operation that registers event types.
-	EventTypes = 3
-	// RetentionRules adds retention by prefixes of streams and types.
-	RetentionRules = 3
-	// Erasures adds the operation that erases deleted events from the disks.
-	Erasures = 3
 	// ReusePurgedStreams lets a stream whose events are all purged take an append that expects no stream.
 	ReusePurgedStreams = 3
-	// DropStreams lets the leader delete the stream of a run whose events retention has ended.
-	DropStreams = 3
 
 	// Causes makes the events of a settlement record the delivered event as their cause.
 	Causes = 3
-	// IdempotencyKeys adds idempotency keys to commits and requests.
-	IdempotencyKeys = 3
-	// SubscriptionStreams lets a subscription select a stream or a prefix of streams.
-	SubscriptionStreams = 3
 	// Barriers lets a dead letter hold back the later events of its ordering key, and adds the
 	// operation that dismisses dead letters.
 	Barriers = 3
-
-	// AwaitStreamPrefix lets a run wait for an event in the streams with a prefix.
-	AwaitStreamPrefix = 3
-	// RepairRuns lets a person give a step its result. It also lets a reset discount failures and
-	// keep the results of children.
-	RepairRuns = 3
 )
 
 // Level 4, closed.
 const (
-	// DeferredRights adds to the seal the caller's rights that only apply can check.
-	DeferredRights = 4
 	// OnCallRole adds the ready-made role oncall.
 	OnCallRole = 4
 	// ExtendedSchemas allows definitions, $id, anchors, references other than #/schemas/NAME, older
@@ -133,31 +90,20 @@ const (
 	// NarrowHolds makes a state machine hold back only those retention rules that would end events
 	// which it needs. Below it, every rule stops at the machine's first pin.
 	NarrowHolds = 4
-	// Targets lets a subscription push its events to a URL, or start and signal runs.
-	Targets = 4
 	// EraseResults makes an erasure drop the results that sessions keep.
 	EraseResults = 4
-	// EraseReasons makes an erasure empty the reasons of failed attempts whose events are gone.
-	EraseReasons = 4
 	// UpdatesAcrossRuns hands unanswered updates to the next run of a chain, and makes the chain
 	// remember the answered ones.
 	UpdatesAcrossRuns = 4
 	// Links adds the operations on links, the origins of events, and the ready-made role link.
 	Links = 4
-	// ForwardedRequests adds the subscriptions of links, requests from other clusters, claims, withdrawals,
-	// and the response no_responder.
-	ForwardedRequests = 4
 	// RetryNow adds the operations that end the backoff of an event or a step, and that skip a pending
 	// event. It makes a run keep the last error of each failing step.
 	RetryNow = 4
 	// EventBlocks makes the pending and done events of a subscription share rows.
 	EventBlocks = 4
-	// Tunnels adds the operations on tunnels.
-	Tunnels = 4
 	// Queues adds the operations on queues, the queues of workflows and steps, and priorities.
 	Queues = 4
-	// RunsSend lets the code of a run start and signal other runs, and have an event appended later.
-	RunsSend = 4
 	// Traces adds the trace to starts and advances, and to the first event of a history.
 	Traces = 4
 )
@@ -172,14 +118,10 @@ const (
 	// CountedCopies makes the window know a copy with a counted id by its first cluster too. It makes a link
 	// count the copies that it skips for a conflict.
 	CountedCopies = 5
-	// PushHeaders lets a target name a secret with headers.
-	PushHeaders = 5
 
 	// Calls makes the attempts of a run's request, or of a request with an idempotency key, share one
 	// answer. It also keeps links and subscriptions from answering the same request.
 	Calls = 5
-	// PurgeResponses makes the purge of a request take its responses and the events of its dead letters.
-	PurgeResponses = 5
 	// UnreadSignals makes the end of a run name the signals that its code did not read, and hands
 	// signals that came with a start to the next run.
 	UnreadSignals = 5
@@ -190,8 +132,6 @@ const (
 	// ExactNumbers makes a run's attributes keep all digits of whole numbers.
 	ExactNumbers = 5
 
-	// EpochInRunCursors makes the cursor of a list of runs name its epoch.
-	EpochInRunCursors = 5
 	// TellLosses lets purges, rules and retention carry their losses, which apply tells the readers. It makes
 	// a tunnel go with its opening event.
 	TellLosses = 5
@@ -203,10 +143,6 @@ const (
 	PermitTimeouts = 5
 	// SpareOldStreams makes a forgotten tunnel leave users' events in streams whose names are now reserved.
 	SpareOldStreams = 5
-	// SuspendTunnels adds the operation that takes an idle kept tunnel from its handler, and continues it later.
-	SuspendTunnels = 5
-	// TunnelCredentials makes a kept tunnel remember the token or key of its caller.
-	TunnelCredentials = 5
 	// RetryContinues makes a retry continue the open work of a run. It makes a reset restore attributes and
 	// wait for children that clean up, and tells a schedule that its run is under way again.
 	RetryContinues = 5
@@ -221,8 +157,6 @@ const (
 
 	// Where lets a subscription select events by a condition on their data.
 	Where = 5
-	// CheckStream adds the operation that expects a revision of a stream without appending to it.
-	CheckStream = 5
 
 	// Archive adds the rows and the setting of the archive. Below it, no leader writes to an archive.
 	Archive = 5
@@ -233,9 +167,6 @@ const (
 	// FilterLosses makes a subscription keep a replaced filter, and adds the operation that tells how many
 	// events the new one skips.
 	FilterLosses = 6
-	// ProtectedCalls lets a history record a sum of a step's input without its name, and the risks that the
-	// retry of a paused run accepts.
-	ProtectedCalls = 6
 	// RepairRisks marks a dismissed run, lets a repair keep the answers of updates and take an older run of an
 	// id, and lets a bulk repair accept and count risks.
 	RepairRisks = 6
@@ -250,8 +181,6 @@ const (
 	AwaitedStamps = 6
 	// FullAudit adds audit events for definitions, dismissed runs, bulk repairs, backups and logins.
 	FullAudit = 6
-	// People adds the operations that record an OpenID login with its groups, and that lock a person out.
-	People = 6
 	// DelayedDuplicates reports a delayed event that is dropped as a duplicate when it is due.
 	DelayedDuplicates = 6
 	// LateProblems makes a request take a handler's problem after its deadline.
@@ -279,10 +208,6 @@ const (
 	// WhereFindings adds the operation that saves the findings of a subscription's where, and lets the cursor
 	// of a read carry findings.
 	WhereFindings = 6
-	// EncryptedArchive lets a leader write encrypted objects, which an older leader would report as lost.
-	EncryptedArchive = 6
-	// ArchiveKeepUndo says that every leader waits a day before it applies a shorter time to keep.
-	ArchiveKeepUndo = 6
 )
 
 // Level 7, closed.
@@ -295,21 +220,9 @@ const (
 	SafeDeploys = 7
 	// SettledEndings adds the grace period of a run, the default close policy, and a child's wait for its id.
 	SettledEndings = 7
-	// TunnelRestarts lets the handler of a kept tunnel take back the replies of an earlier attempt.
-	TunnelRestarts = 7
-	// FailDuplicates lets an append fail if its event is a duplicate.
-	FailDuplicates = 7
 	// RecordedLosses makes subscriptions and links keep their losses. It adds the operations that dismiss them, and a
 	// subscription's on_loss.
 	RecordedLosses = 7
-	// AfterSuccess lets a commit depend on the success of its session's previous commit.
-	AfterSuccess = 7
-	// SameWorkflow lets a start refuse to use an open run of another workflow.
-	SameWorkflow = 7
-	// FollowRuns lets a signal, an update or a cancel reach the successor of the run that it names.
-	FollowRuns = 7
-	// DelayedOptions adds id_per_time and delay to a delayed event, and missing_ok to its cancellation.
-	DelayedOptions = 7
 	// UpdateNames makes a run remember the names of its updates, so that it can refuse an id with another name.
 	UpdateNames = 7
 	// StartOnce lets a handler or step repeat the start of an ended run whose id may not be used again.
@@ -320,8 +233,6 @@ const (
 	AuditedRisks = 7
 	// AuditedBulkEnds adds an audit event with the group and the counts of a bulk repair that has ended.
 	AuditedBulkEnds = 7
-	// BulkCutoffs lets a bulk repair leave out the runs that have failed after a given point.
-	BulkCutoffs = 7
 	// DeclaredLimits makes a queue remember which limits an operator has set, and adds the operation with which a
 	// worker sets the other limits.
 	DeclaredLimits = 7

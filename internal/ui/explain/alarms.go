@@ -58,7 +58,6 @@ var alarmKinds = []struct {
 	{regexp.MustCompile(`^workflow (.+?): [\d,]+ runs? (?:has|have|is|are) `), "failure", adviceToRepair, "edri workflow failures"},
 	{regexp.MustCompile(`^workflows `), "failure", adviceToRepair, "edri workflow failures"},
 	{regexp.MustCompile(`^workflow (.+?), version \d+: `), "workflow", "", "edri workflow versions"},
-	{regexp.MustCompile(`^workflow (.+?): step `), "workflow", "Fix the cause. The step is retried by itself.", ""},
 	{regexp.MustCompile(`^workflow (.+?): `), "workflow", adviceToRetry, ""},
 	{regexp.MustCompile(`^\S+ more workflows? `), "workflow", "", "edri workflow ls --failing"},
 	{regexp.MustCompile(`^queue (.+?): \S+ runs? `), "queue", "Raise its limits, or look at the runs that hold its permits.", "edri queues show"},

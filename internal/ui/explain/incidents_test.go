@@ -46,8 +46,6 @@ var alarmsByIncident = map[string][]string{
 	"failing-runs": {
 		`workflow w: 5 runs have failed[. The first is] o/1, with the error: n1 has 0 MiB free`,
 		`workflows v, w: 5 runs have failed`,
-		`workflow w: step s has failed`,
-		`workflow w: [step attempts keep failing]`,
 		`workflow w, version 1: 2 [runs wait] for a worker`,
 		`2 [more workflow alarms are] about runs`,
 		`workflow w may be blocked by a missing permission: runs wait`,

@@ -2,9 +2,7 @@ package workflow
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"slices"
@@ -19,28 +17,19 @@ import (
 // otherWorkflows finds the histories of workflows that the checked program lacks entirely, such as those of another
 // service. A program that has a workflow, but lacks a run's version, always fails the check.
 type otherWorkflows struct {
-	served []string        // nil if the program does not tell its workflows
+	served []string        // the workflows that the program has
 	names  map[string]bool // the other workflows that were found
 	runs   uint64          // the number of their histories
 }
 
 // newOtherWorkflows reads which workflows the program has, after it has replayed the histories in a folder.
-func newOtherWorkflows(dir string, required bool) (*otherWorkflows, error) {
+func newOtherWorkflows(dir string) (*otherWorkflows, error) {
 	served, err := checking.Served(dir)
-	switch {
-	case errors.Is(err, fs.ErrNotExist) && required:
-		return nil, errors.New("--only-served: the program does not tell its workflows; build it with a newer version of edri")
-	case errors.Is(err, fs.ErrNotExist):
-		return &otherWorkflows{}, nil
-	}
 	return &otherWorkflows{served: served, names: map[string]bool{}}, err
 }
 
 // note reports whether the history in a file belongs to another workflow, and counts it if so.
 func (o *otherWorkflows) note(path string) (bool, error) {
-	if o.served == nil {
-		return false, nil
-	}
 	f, err := os.Open(path)
 	if err != nil {
 		return false, err

@@ -128,7 +128,7 @@ func newCheckedJSON(file, failed string, runs map[string]client.RunID) checkedJS
 // tellReplayed writes the results of the histories in a folder: for people only of runs that
 // cannot go on, for programs of all. The error says how many runs could not go on.
 func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckResult, runs map[string]client.RunID, check replayCheck) error {
-	others, err := newOtherWorkflows(dir, check.onlyServed)
+	others, err := newOtherWorkflows(dir)
 	if err != nil {
 		return err
 	}

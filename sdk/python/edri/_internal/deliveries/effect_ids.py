@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 
 class Keys(NamedTuple):
-    """What a node says about a delivery beside its effect id. Both fields are empty below feature level 5."""
+    """What a node says about a delivery beside its effect id. Both fields are empty for a request that is not recorded."""
 
     generation: str = ""
     event_key: str = ""
