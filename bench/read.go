@@ -49,8 +49,11 @@ func scan(ctx context.Context, c *client.Client, cfg ReadConfig) (scanned, error
 	var s scanned
 	began := time.Now()
 	query := client.Query{
-		Stream: cfg.Stream, Type: cfg.Type, Types: client.TypesOf(cfg.Types...), Source: cfg.Source,
+		Stream: cfg.Stream, Type: cfg.Type, Source: cfg.Source,
 		Reverse: cfg.Reverse, Limit: cfg.Limit,
+	}
+	if len(cfg.Types) > 0 {
+		query.Types = client.TypesOf(cfg.Types...)
 	}
 	for recorded, err := range c.Read(ctx, query) {
 		if err != nil {

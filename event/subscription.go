@@ -73,8 +73,8 @@ type Subscription struct {
 	// cannot have a relative time. The cluster checks its syntax.
 	Where string
 	// OnLoss says whether it raises an alarm if retention deletes events that the subscription still needs: OnLossAlarm
-	// or OnLossAllow. If it is empty, there is an alarm only if MaxHoldAge and MaxHoldBytes have their defaults. A
-	// program with the defaults of 0.7 gets OnLossAlarm instead.
+	// or OnLossAllow. The default is OnLossAlarm. It is empty in a subscription that nobody has defined since an upgrade
+	// from 0.7.0 or earlier. There is then an alarm only if MaxHoldAge and MaxHoldBytes have their defaults.
 	OnLoss string
 }
 

@@ -32,7 +32,7 @@ type Target struct {
 	// Without it, each event starts a run whose id is the effect id.
 	RunID string `json:"run_id,omitempty"`
 	// SameWorkflow makes an event fail if an open run of another workflow has its run id. It counts only with both
-	// StartWorkflow and Signal. A client with the defaults of 0.7 sets it.
+	// StartWorkflow and Signal. The node sets it in a new or changed target.
 	SameWorkflow bool `json:"same_workflow,omitempty"`
 
 	// Maker is the principal who set the target last. The nodes act with its current rights. If you send

@@ -251,7 +251,7 @@ func TestAWatchSaysWhereHistoryIsGone(t *testing.T) {
 	codeIs(t, "purged", w.Err(), event.CodeCompacted)
 	w = c.Bucket("none").Watch(ctx, client.WatchOptions{})
 	w.Next()
-	codeIs(t, "no bucket", w.Err(), event.CodeNotFound)
+	codeIs(t, "no bucket", w.Err(), event.CodeInvalid)
 }
 
 func TestExpiryIsTold(t *testing.T) {

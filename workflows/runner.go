@@ -161,7 +161,7 @@ func (r *Runner) Run(ctx context.Context, c Cluster) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if _, tooOld := errors.AsType[*defaults.OldNodeError](err); tooOld { // the client has already waited for some seconds
+		if _, tooOld := errors.AsType[*defaults.OldNodeError](err); tooOld {
 			r.cfg.Logger.Warn("worker waits until the cluster is upgraded", "error", err)
 			_ = timing.Sleep(ctx, longSilence) // define notices the end of ctx
 			continue

@@ -157,7 +157,7 @@ func (c *BulkCutoff) UnmarshalText(text []byte) error {
 type BulkPreview struct {
 	// Runs counts the runs that the repair selects.
 	Runs uint64 `json:"runs"`
-	// Cutoff limits the repair to these runs. It is zero until all nodes are upgraded to a release that has cut-offs.
+	// Cutoff limits the repair to these runs.
 	Cutoff BulkCutoff `json:"cutoff,omitzero"`
 	// Unfinished is the work that the runs of a dismissal have left undone. Each count is a number of runs.
 	Unfinished []Unfinished `json:"unfinished,omitempty"`

@@ -133,7 +133,7 @@ type RepairPreview struct {
 	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// All risks, accepted or not.
 	Risks []*RepairRisk `protobuf:"bytes,4,rep,name=risks,proto3" json:"risks,omitempty"`
-	// False if the node is too old to know risks. It then ignores accept and strict.
+	// Always true. Clients of 0.7.0 read it.
 	ChecksRisks   bool         `protobuf:"varint,5,opt,name=checks_risks,json=checksRisks,proto3" json:"checks_risks,omitempty"`
 	Bulk          *BulkPreview `protobuf:"bytes,6,opt,name=bulk,proto3" json:"bulk,omitempty"`
 	unknownFields protoimpl.UnknownFields

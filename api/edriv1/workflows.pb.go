@@ -1946,7 +1946,7 @@ func (x *RunOutcomes) GetOutcomes() []*RunOutcome {
 	return nil
 }
 
-// WorkRequest is what a worker says. The first names it. Its fields from 8 on come in the
+// WorkRequest is what a worker says. The first names it. Its fields from 8 on may also come in the
 // header Edri-Worker-Bin: base64 of a WorkRequest.
 type WorkRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`

@@ -60,7 +60,7 @@ func TestALossStaysVisibleUntilItIsDismissed(t *testing.T) {
 			return slices.ContainsFunc(must(s.Status(s.ctx)).Alarms, func(a string) bool { return strings.HasPrefix(a, `subscription "idle" has lost 1 event`) })
 		}
 		s.stopProgram()
-		must(s.CreateSubscription(s.ctx, event.Subscription{Name: idle, Stream: idle}, managers.Start{}))
+		must(s.CreateSubscription(s.ctx, event.Subscription{Name: idle, Stream: idle}, managers.Start{Now: true}))
 		lost := must(s.Append(s.ctx, idle, event.ExpectAny, event.Event{ID: idle, Source: "/shop", Type: idle})).Position
 		must(s.SetRetention(s.ctx, client.RetentionChange{Age: new(day)}))
 		s.outage(8 * day)

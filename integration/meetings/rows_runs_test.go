@@ -168,7 +168,7 @@ func requestsOfRuns() row {
 	})
 	worker := goWorker(func(s *site) []workflows.Defined { return []workflows.Defined{s.paying(fulfil, request.Do)} })
 	return runs("requests of runs", func(s *site) func() {
-		must(s.EnsureSubscription(s.ctx, subscription(cashier, pay), managers.Start{}))
+		must(s.EnsureSubscription(s.ctx, subscription(cashier, pay), managers.Start{Now: true}))
 		s.handle(cashier, pay, s.billAndRespond)
 		return worker(s)
 	})

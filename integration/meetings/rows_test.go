@@ -56,7 +56,7 @@ func subscription(name, typ string) event.Subscription {
 }
 
 func (n *node) subscribe(s event.Subscription) {
-	must(n.CreateSubscription(n.ctx, s, managers.Start{}))
+	must(n.CreateSubscription(n.ctx, s, managers.Start{Now: true}))
 }
 
 // manage runs a manager of an existing subscription.
@@ -97,7 +97,7 @@ func deliveries(name string) row {
 			s.await("a dead letter", func() bool { return must(n.Subscription(s.ctx, billing, client.Linearizable)).Dead > 0 })
 			s.bank.answerAll()
 			must(n.SeekSubscription(s.ctx, billing, managers.Start{})) // the dead letter must keep its id even so
-			must(n.Redrive(s.ctx, billing))
+			must(n.RedriveAll(s.ctx, billing))
 		},
 		repeat: func(s *site, p *piece) {
 			must(s.SeekSubscription(s.ctx, billing, managers.Start{Position: p.after + 1}))

@@ -33,7 +33,7 @@ var groups = map[string]string{
 
 	"ROUTER_FORMATS": "STATE router/internal/rows router/internal/note router/internal/token router/internal/subconfig router/internal/routerop",
 
-	"API_NODE":     "MACHINES PROTO consensus internal/node/wake internal/worker/... api/internal/apierror api/internal/auth api/internal/filerelay api/internal/lists api/internal/runevents",
+	"API_NODE":     "MACHINES PROTO consensus internal/node/wake internal/worker/... api/internal/apierror api/internal/auth api/internal/filerelay api/internal/lists api/internal/runevents api/internal/saferules",
 	"API_HANDLERS": "API_NODE consensus/backup schema/... workflows workflows/wire api/internal/backend api/internal/rpc api/internal/reading",
 
 	"CLIENT_BASE":    "FORMATS PROTO client/internal/encode client/internal/revisions client/internal/sending client/internal/transport client/internal/rpcerr",
@@ -185,6 +185,7 @@ var layers = map[string]string{
 	// The parts of the API. Only two packages of handlers use another one.
 	"api/internal/apierror":            "FORMATS PROTO",
 	"api/internal/filerelay":           "FORMATS PROTO",
+	"api/internal/saferules":           "FORMATS PROTO",
 	"api/internal/lists":               "FORMATS core",
 	"api/internal/auth":                "STATE PROTO access consensus internal/worker/host api/internal/apierror api/internal/runevents",
 	"api/internal/backend":             "API_NODE",
@@ -261,7 +262,8 @@ var testLayers = map[string]string{
 	"client":                  "api core server",
 	"cmd/edri/internal/sqldb": "server", // to restore a backup
 	"server":                  "integration/line",
-	"gateway":                 "workflows", // to write the output of a run
+	"gateway":                 "workflows",                                 // to write the output of a run
+	"workflows":               "workflows/engine workflows/internal/hooks", // to begin runs with older rules
 	"traces":                  "SDK gateway integration/collector",
 	"internal/worker/host":    "SDK",
 	"internal/project":        "internal/node/machines",

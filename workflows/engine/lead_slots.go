@@ -20,7 +20,7 @@ func (s *Session) takes(*task) bool { return s.credits > 0 }
 // room returns how many more steps the worker can execute at once. A result of -n means that n steps already wait for
 // their turn there.
 func (s *Session) room() int {
-	if s.load.Slots == 0 { // the worker has not reported its load yet, or is too old to report it
+	if s.load.Slots == 0 { // the worker has not reported its load yet
 		return math.MaxInt
 	}
 	// Assume one step for each assigned run that the worker's last report does not include.

@@ -31,7 +31,7 @@ func noSchedule(string) []byte { return nil }
 // The node adds the text between « and » to each commit.
 var completions = map[string]string{
 	"appends beside a write":  `ops {append {stream: "a" «fail_if_duplicate: true»}} ops {put_key {key: "k"}} ops {append {«fail_if_duplicate: true»}}`,
-	"append beside a start":   `ops {append {stream: "a" «fail_if_duplicate: true»}} ops {start_run {workflow: "w"}}`,
+	"append beside a start":   `ops {append {stream: "a" «fail_if_duplicate: true»}} ops {start_run {type: "w"}}`,
 	"option already set":      `ops {append {fail_if_duplicate: true}} ops {put_key {key: "k"}}`,
 	"appends alone":           `ops {append {stream: "a"}} ops {append {stream: "b"}}`,
 	"append beside checks":    `ops {once {key: "o"}} ops {check_stream {stream: "b"}} ops {compare_key {key: "k"}} ops {append {stream: "a"}}`,
@@ -41,8 +41,8 @@ var completions = map[string]string{
 	"effects of a handler":    `ops {settle {subscription: "s"}} ops {append {stream: "a"}} ops {put_key {key: "k"}}`,
 	"start by a handler":      `ops {settle {subscription: "s"}} ops {start_run {conflict: USE «same_workflow: true»}}`,
 	"advance of a run":        `ops {advance_run {}} ops {append {stream: "a"}} ops {start_run {conflict: USE}}`,
-	"start that uses a run":   `ops {start_run {workflow: "w" conflict: USE «same_workflow: true» pass_signal: true}}`,
-	"start of a new run":      `ops {start_run {workflow: "w"}}`,
+	"start that uses a run":   `ops {start_run {type: "w" conflict: USE «same_workflow: true» pass_signal: true}}`,
+	"start of a new run":      `ops {start_run {type: "w"}}`,
 	"update":                  `ops {update_run {id: "r" name: "n" «same_name: true»}}`,
 	"new schedule":            `ops {create_schedule {name: "s" spec {every: 1 action {start {conflict: USE «same_workflow: true»}}}}}`,
 	"changed schedule":        `ops {update_schedule {name: "s" spec {action {start {conflict: USE «same_workflow: true»}}} revision: 2}}`,

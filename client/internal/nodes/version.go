@@ -20,7 +20,10 @@ func (c *Cluster) CheckVersion(ctx context.Context) error {
 		url, version = n.URL, status.GetVersion()
 		return err
 	})
-	if err != nil && event.CodeOf(err) != event.CodeDenied { // a proxy may allow only certain calls
+	if event.CodeOf(err) == event.CodeDenied {
+		return nil // the call itself will be denied with its own reason, unless a proxy allows only certain calls
+	}
+	if err != nil {
 		return err
 	}
 	if err := defaults.CheckNode(url, version); err != nil {

@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/integration/nginx"

@@ -300,7 +300,7 @@ func (s ruleScene) readIsLinearizable() {
 	}
 	harness.WaitUntil(s.T, s.ctx, func() bool {
 		status, err := s.nodes.Nodes()[0].Status(s.ctx)
-		return err == nil && status.Leader == ""
+		return err == nil && status.LeaderID == ""
 	})
 	if s.call("read", "2") == nil {
 		s.Error("a node without a majority has answered")

@@ -28,7 +28,6 @@ import (
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/internal/base/abort"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -123,7 +122,7 @@ func (s rawStreams) open(ctx context.Context, procedure string, body io.Reader) 
 	if s.resets {
 		sender = abort.Client{Next: s.http}
 		request.Header.Set(abort.Header, "true")
-		request.Header.Set(foreign.EffectKeysHeader, "true")
+		request.Header.Set("Edri-Effect-Keys", "true")
 	}
 	response, err := sender.Do(request)
 	if err != nil {

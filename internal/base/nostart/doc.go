@@ -22,5 +22,5 @@ func Asked(ctx context.Context) bool { return ctx.Value(contextKey{}) != nil }
 
 // IsRefusal reports whether the node has refused a subscription because it needs a start.
 func IsRefusal(err error) bool {
-	return event.CodeOf(err) == event.CodeInvalid && strings.HasPrefix(event.AsError(err).Message, "start: is missing")
+	return event.CodeOf(err) == event.CodeInvalid && strings.HasPrefix(event.AsError(err).Message, "start: is missing, and")
 }

@@ -43,6 +43,7 @@ _MAX_REQUEST_BYTES = (8 << 20) + (64 << 10)
 _OLDEST_NODE = "0.8"
 
 _JSON = {"Content-Type": "application/json"}
+# A leader of 0.7.0, during a rolling upgrade, sends effect keys only with this header.
 _HEADERS = {"Subscriptions/Fetch": {**_JSON, "Edri-Effect-Keys": "true"}}
 
 DOUBTFUL = {"outcome_unknown", "deadline_exceeded", "internal"}

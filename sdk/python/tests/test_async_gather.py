@@ -89,7 +89,7 @@ class Gather(AsyncCase):
 
     async def test_faults_change_no_outcome(self):
         name = self.name
-        for plan in ("lose,502", "drop", "expire", "unsure", "deny", "lose,deny", "drop,deny", "missing", "lose,missing"):
+        for plan in ("lose,502", "drop", "expire", "unsure", "deny", "lose,deny", "drop,deny"):
             for refused in (-1, 5):
                 with self.subTest(plan, refused=refused):
                     self.name = f"{name}{plan.replace(',', '-')}{refused}"

@@ -64,6 +64,7 @@ export class Consumer<T> {
       }
       const limit = Math.min(slots.free, maxFetch);
       const request = { subscription: this.subscription, wait: nanoseconds(fetchMs), limit };
+      // A leader of 0.7.0, during a rolling upgrade, sends effect keys only with this header.
       const options = { tries: new Tries(Infinity, stop), waitMs: fetchMs, headers: { "Edri-Effect-Keys": "true" } };
       const { deliveries = [] } = await this.transport.call("Subscriptions/Fetch", request, options);
       for (const message of deliveries) slots.take((slot) => this.#deliver(message, slot));

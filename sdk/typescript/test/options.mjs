@@ -58,9 +58,9 @@ const cases = [...allOptions()]
   });
 
 /** Returns the commands that workflow code makes at once. */
-function commandsOf(code, turn = {}) {
+function commandsOf(code, turn = {}, start = { rules: 7 }) {
   const lines = [];
-  const copy = new Copy(1, { rules: 7 }, { place: "" }, (line) => lines.push(line), () => {});
+  const copy = new Copy(1, start, { place: "" }, (line) => lines.push(line), () => {});
   copy.turn = { now: 0, ...turn };
   enter(copy);
   try {
@@ -201,14 +201,21 @@ test("a replay repeats a wait that an earlier SDK has let pass", () => {
   deepEqual(commandsOf(wait, { replay: true }), [{ op: "event", name: "paid", match: { "/order": null } }]);
 });
 
-test("a replay repeats the calls whose odd options an earlier SDK has let pass", () => {
-  const wire = edri.step("wire", { retry: { attempts: 1 } }, () => {});
-  for (const options of [false, { retry: false }, { timout: 5 }]) {
-    const [command] = commandsOf((ctx) => ctx.run(wire, 1, options), { replay: true });
-    deepEqual([command.name, command.retry?.attempts], ["wire", 1]);
-  }
-  const wait = (ctx) => ctx.nextEvent("paid", { match: { "/order": 2, "/shop": undefined } });
-  deepEqual(commandsOf(wait, { replay: true }), [{ op: "event", name: "paid", match: { "/order": "2" } }]);
+for (const [who, turn, start] of [["a replay", { replay: true }], ["an older run", {}, { rules: 5 }]]) {
+  test(`${who} makes the calls whose odd options an earlier SDK has let pass`, () => {
+    const wire = edri.step("wire", { retry: { attempts: 1 } }, () => {});
+    for (const options of [false, { retry: false }, { timout: 5 }]) {
+      const [command] = commandsOf((ctx) => ctx.run(wire, 1, options), turn, start);
+      deepEqual([command.name, command.retry?.attempts], ["wire", 1]);
+    }
+    const wait = (ctx) => ctx.nextEvent("paid", { match: { "/order": 2, "/shop": undefined } });
+    deepEqual(commandsOf(wait, turn, start), [{ op: "event", name: "paid", match: { "/order": "2" } }]);
+  });
+}
+
+test("an older run may define a step with an odd option", () => {
+  const code = (ctx) => ctx.run(edri.step("wire", { timout: 5 }, () => {}), 1);
+  deepEqual(commandsOf(code, {}, { rules: 5 })[0].name, "wire");
 });
 
 test("an option without a value keeps the step's own option", () => {

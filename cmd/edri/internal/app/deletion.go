@@ -28,7 +28,7 @@ func DryRunVar(cmd *cobra.Command, dryRun *bool) {
 }
 
 // Deleting calls act, and warns of its consequences. A dry run only writes them. A caller who may not see
-// them, or whose node is too old to know them, can still delete.
+// them can still delete.
 func (a *App) Deleting(ctx context.Context, dryRun bool, look LookAhead, act func() error) error {
 	var found Consequences
 	unreachable := false

@@ -58,9 +58,6 @@ func (r *run) load(ctx context.Context) ([]objects.Object, error) {
 	if r.state.Version == 0 {
 		r.state = checkpoint{Filter: r.Filter, Since: r.Query.Since, Lineage: lineage.Append(nil), Through: max(r.Query.From, 1) - 1}
 		r.state.Version = r.newVersion()
-		if err != nil {
-			return nil, err
-		}
 		r.state.Rights, err = r.rights(ctx)
 		if err != nil {
 			return nil, err

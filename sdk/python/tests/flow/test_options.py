@@ -197,3 +197,6 @@ class Options(unittest.TestCase):
     def test_digests_are_those_of_earlier_sdks(self):
         ops = [edri.Put(ID, 1, None, "3"), edri.Delete(Size.large, expected=3.0), edri.Start("w", correlation=None, reuse="NEVER")]
         self.assertEqual(digest(ops, ""), "R4soxVPpEpmClkROi1wLw8X90w9+kmLBfcAQyJiMe/E=")
+        ops = [edri.Start("w", id="r", conflict="use"), edri.Signal(edri.Run("r", 2), "s"), edri.CancelLater("e")]
+        ops.append(edri.AppendLater("s", edri.Event("t", id="e"), delay=5))
+        self.assertEqual(digest(ops, ""), "P28JXEuT/pqEqRiVNl/U2F6ys1uFGcGu0Q/YaZp56wE=")

@@ -2,20 +2,25 @@
 //
 // Each client has a judge, which its worker shares. Workflow code and steps have a judge for their run.
 
-import { deepTypeError } from "../runtime/guards.js";
+import { deepTypeError, playsOlderRun } from "../runtime/guards.js";
 import { unsendable } from "./refusals.js";
 
 export interface Judge {
   silence?: readonly string[];
   /** A value that would lose data causes only a warning. This is set only for a run with older rules. */
   toleratesLoss?: boolean;
+  /** See mistakes-stored.ts. This is set only for the workflow code of a run with older rules. */
+  readonly toleratesMistakes?: boolean;
   /** If it returns, as in a replay, the value is used as it is. */
   refuse(message: string): void;
   warn(message: string, error: unknown): void;
 }
 
-/** The judge outside a workflow. */
+/** The judge outside a workflow, and of definitions. Workflow code may make a definition too, such as a queue. */
 export const throwing: Judge = {
+  get toleratesMistakes() {
+    return playsOlderRun();
+  },
   refuse(message) {
     throw unsendable(deepTypeError(message));
   },

@@ -3,6 +3,7 @@
 import type { HandlerOptions } from "../handlers/definitions.js";
 import { type Judge, throwing } from "./judge.js";
 import type { KeyLimits, Limits } from "../client/queues.js";
+import { doubt, lenient } from "./mistakes-stored.js";
 import { checkDefaults } from "./releases.js";
 import * as is from "./rules.js";
 import { anything, condition, type Fields, listOf, nonEmpty, nullable, optional, type Rule, shape } from "./rules.js";
@@ -15,7 +16,7 @@ import type { RetryPolicy, StepDefinition, Write } from "../workflows/definition
 export const text = optional(is.text);
 export const texts = optional(listOf(is.text));
 export const selector = condition(nonEmpty(is.text));
-export const integer = optional(is.integer);
+export const integer = optional(lenient(is.integer, Number.isFinite));
 export const flag = optional(is.flag);
 export const ms = optional(is.ms);
 export const duration = optional(is.duration);
@@ -45,7 +46,7 @@ export const run: Rule = (value, ...rest) => ("id" in Object(value) && !is.asTex
 function written(given: Rule): Rule {
   return (value, name, judge) => {
     if (value !== undefined && value !== null) return given(value, name, judge);
-    judge.refuse(`${name} is ${value}: pass a value, or leave it out`);
+    doubt(judge, `${name} is ${value}: pass a value, or leave it out`);
     return value;
   };
 }
@@ -53,12 +54,12 @@ function written(given: Rule): Rule {
 const compared = is.rule("the string, number or boolean that the event must have", is.asCompared);
 
 /**
- * The values that an event must have. If a replay lets a refused undefined pass, the wait must equal the
- * recorded wait, which has left that value out if it had another condition.
+ * The values that an event must have. If a replay or an older run lets an undefined pass, the wait leaves that
+ * value out, provided that it has another condition.
  */
 function comparedValues(item: Rule): Rule {
   const all = is.recordOf(item);
-  const some = is.recordOf((value, ...rest) => (value === undefined ? compared : item)(value, ...rest));
+  const some = is.recordOf((value, ...rest) => (value === undefined ? lenient(compared) : item)(value, ...rest));
   return (value, name, judge) => {
     const hasCondition = is.isObject(value) && Object.values(value).some((each) => each !== undefined);
     return (hasCondition ? some : all)(value, name, judge);
@@ -247,7 +248,7 @@ const queue = optional(givenQueue);
 const attempts: Rule = (value, name, judge) => {
   if (value === Infinity) return value; // no limit
   const count = integer(value, name, judge);
-  if (typeof count === "number" && count < 1) judge.refuse(`${name} is ${count}, which means no limit: pass 1 for no retry`);
+  if (typeof count === "number" && count < 1) doubt(judge, `${name} is ${count}, which means no limit: pass 1 for no retry`);
   return count;
 };
 
@@ -258,14 +259,14 @@ const policy = optional(
     factor: optional(is.number),
     max: duration,
     jitter: optional(is.number),
-    nonRetryable: texts,
+    nonRetryable: lenient(texts),
     pause: flag,
   }),
 );
 
-/** If a replay lets a value pass that is no policy, as from `urgent && policy`, the step keeps its own policy. */
+/** If a replay or an older run lets a value pass that is no policy, as from `urgent && policy`, the step keeps its own policy. */
 export const retry: Rule = (value, ...rest) => {
-  const taken = policy(value, ...rest);
+  const taken = lenient(policy, (given) => !is.isObject(given))(value, ...rest);
   return typeof value === "object" ? taken : undefined;
 };
 

@@ -6,6 +6,7 @@
 import { type Duration, milliseconds } from "../values/duration.js";
 import { ExactNumber } from "../values/exact-json.js";
 import { type Judge, onConsole, throwing } from "./judge.js";
+import { doubt, lenient } from "./mistakes-stored.js";
 import { warnOnce } from "./warnings.js";
 
 export type Rule = (value: unknown, name: string, judge: Judge) => unknown;
@@ -79,10 +80,11 @@ export const time = rule("a Date", asTime);
 export const duration = rule('a duration: milliseconds, or ms, s, m, h or d as in "10s"', asDuration);
 export const ms = rule("milliseconds as a number", (value) => asNumber(value) ?? milliseconds(asDuration(value)));
 export const callback = suchThat("a function, without calling it", (value) => typeof value === "function");
-export const flag = rule("true or false", (value) => {
+const boolean = rule("true or false", (value) => {
   if (value === true || value === 1 || value === "true" || value === "1") return true;
   return value === false || value === 0 || value === "false" || value === "0" ? false : undefined;
 });
+export const flag = lenient(boolean);
 
 export function choice(...words: string[]): Rule {
   return rule(`one of "${words.join('", "')}"`, (value) => {
@@ -93,7 +95,8 @@ export function choice(...words: string[]): Rule {
 
 /** Takes null for undefined. */
 export function optional(given: Rule): Rule {
-  return (value, name, judge) => (value === undefined || value === null ? undefined : given(value, name, judge));
+  const present = lenient(given, (value) => !value || value === Infinity);
+  return (value, name, judge) => (value === undefined || value === null ? undefined : present(value, name, judge));
 }
 
 /** Is optional for an option in which null has a meaning, or is a part of a digest. */
@@ -114,7 +117,7 @@ export function condition(given: Rule): Rule {
 /** Is for a value that the program has written, and not left out. */
 export function checkWritten(given: Rule, value: unknown, name: string, judge: Judge): void {
   if ((value === undefined || value === null) && conditions.has(given))
-    judge.refuse(`${name} is ${value}: that sets no condition, so pass a value or leave it out`);
+    doubt(judge, `${name} is ${value}: that sets no condition, so pass a value or leave it out`);
 }
 
 /** Refuses an empty string, list or record, which would select everything. */
@@ -128,7 +131,7 @@ export function nonEmpty(given: Rule): Rule {
 }
 
 export function refuseEmpty(judge: Judge, name: string): void {
-  judge.refuse(`${name} is empty: that sets no condition, so pass a value or leave it out`);
+  doubt(judge, `${name} is empty: that sets no condition, so pass a value or leave it out`);
 }
 
 /** A single item stands for a list of one. */
@@ -180,7 +183,7 @@ export function shape<T = Members>(fields: NoInfer<Fields<T>>): Rule {
     // An attempt or a delivery is passed only for its signal.
     for (const key of isObject(value) && !("effectId" in value) ? Object.keys(value) : []) {
       if (!(key in fields) && has(value, key))
-        judge.refuse(`${key} in ${name} is unknown, and has no effect: pass only ${Object.keys(fields).join(", ")}`);
+        doubt(judge, `${key} in ${name} is unknown, and has no effect: pass only ${Object.keys(fields).join(", ")}`);
     }
     return known(value, name, judge);
   };

@@ -4,6 +4,7 @@ import type { TunnelOptions } from "../tunnels/caller-end.js";
 import type { Client } from "../client.js";
 import type * as context from "../workflows/context.js";
 import type { Judge } from "./judge.js";
+import { lenient } from "./mistakes-stored.js";
 import * as o from "./options.js";
 import { duration, flag, integer, ms, run, schema, selector, signal, text } from "./options.js";
 import type { OutputOptions } from "../client/output.js";
@@ -45,9 +46,9 @@ export function checkMethods<T>(
   }
 }
 
-/** If a replay lets a value pass that is no object, that value sets no option. */
+/** If a replay or an older run lets a value pass that is no object, that value sets no option. */
 function options<T = Signature>(fields: NoInfer<Fields<T>>): Rule {
-  const given = is.shape<T>(fields);
+  const given = lenient(is.shape<T>(fields), (value) => !is.isObject(value));
   return optional((...args) => {
     const taken = given(...args);
     return Object(taken) === taken ? taken : {};

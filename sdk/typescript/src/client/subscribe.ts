@@ -81,7 +81,9 @@ export async function subscribe(
       backoff: options.backoffMs?.map(nanoseconds),
     };
     const same = (k: string) => toJSON(named[k] ?? defaults[k] ?? "") === toJSON(was?.[k] ?? (named[k] === 0 ? 0 : ""));
-    if (was && Object.keys(named).every(same) && (!target || isStored(target, was.target))) break;
+    const changed = Object.keys(named).filter((k) => !same(k));
+    const keepsTarget = was !== undefined && (!target || isStored(target, was.target));
+    if (keepsTarget && changed.length === 0) break;
     // Without a target the cluster keeps the stored one, and its maker.
     const createSubscription = { name, config: { ...was, ...named, target }, start: encodeStart(start), ensure: was !== undefined };
     try {
@@ -90,6 +92,8 @@ export async function subscribe(
       found = await get().catch(() => ({})); // the write has taken effect
       break;
     } catch (error) {
+      // A worker needs no right to define a subscription if only the node's default for onLoss is missing.
+      if (hasCode(error, "denied") && keepsTarget && !options.onLoss && changed.every((k) => k === "onLoss")) break;
       const refusal = error instanceof EdriError && error.code === "check_failed" ? error.detail : "";
       if (refusal.includes("the ordering key of") && !found.members) {
         throw new OrderingKeyBlocked(

@@ -96,9 +96,7 @@ export class Effects {
     if (effect.op === "start") {
       const { id, cause } = this.ids.ofStart(effect.id, index, encodePassSignal(effect));
       const { startRun } = encodeOp({ ...effect, id }, this.source, this.judge);
-      // A host commits a handler's effects as they are, without the rules that a node applies to a client's commit.
-      const sameWorkflow = effect.conflict === "use" || undefined;
-      return { startRun: { ...startRun, sameWorkflow, cause: startRun.cause || cause } };
+      return { startRun: { ...startRun, cause: startRun.cause || cause } };
     }
     if (effect.op === "appendLater") {
       const event = { ...this.#complete(effect.event, String(index)), id: effect.event.id };

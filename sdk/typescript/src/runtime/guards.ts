@@ -17,6 +17,7 @@ import { isDeno, realProcess } from "./requirements.js";
 import type { WarningCode } from "../checks/warning-codes.js";
 
 export interface Guarded {
+  readonly judge: { readonly toleratesMistakes?: boolean };
   /** The run notes which of its promises the code waits for. See awaited-promises.ts. */
   readonly tracksInterest: boolean;
   readonly unfinished: {
@@ -220,6 +221,10 @@ export function deepTypeError(message: string): TypeError {
   const error = new TypeError(message);
   stacks.stackTraceLimit = limit;
   return error;
+}
+
+export function playsOlderRun(): boolean {
+  return playing?.judge.toleratesMistakes ?? false;
 }
 
 export function isPlaying(copy: Guarded): boolean {

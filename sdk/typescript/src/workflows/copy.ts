@@ -97,7 +97,7 @@ export class Copy implements Guarded {
     silence?: Judge["silence"],
   ) {
     const isOlder = hasOlderRules(start);
-    this.judge = { toleratesLoss: isOlder, silence, warn, refuse: (message) => this.#refuse(message) };
+    this.judge = { toleratesLoss: isOlder, toleratesMistakes: isOlder, silence, warn, refuse: (message) => this.#refuse(message) };
     this.tracksInterest = !isOlder;
     this.settles = !isOlder;
     this.random = new Random(BigInt(start.seed ?? 0));

@@ -31,7 +31,7 @@ func (x *execution) noteRequest(r *rows.Run, kind string, data []byte) error {
 			Name: history.CutText(jsonread.TextIn(failed, "name")), Error: history.CutText(jsonread.TextIn(failed, "error")),
 		}
 		failures.PutFailing(x.tx, r, f)
-		x.tx.Note(note.Step{Number: r.Number, Seq: f.Seq, Again: true, Attempt: f.Attempts, Name: f.Name, Error: f.Error})
+		x.tx.Note(note.Step{Number: r.Number, Seq: f.Seq, Again: true, Attempt: f.Attempts})
 		x.endedRequests = slices.DeleteFunc(x.endedRequests, func(seq uint64) bool { return seq == f.Seq })
 	case workflows.KindResponse, workflows.KindRequestExpired, workflows.KindRequestDropped:
 		if r.Marked(rows.MarkFailing) {

@@ -74,14 +74,15 @@ func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 		n.Again = o.Do == runop.DoSetTimer
 		if n.Again || blocks {
 			n.Attempt = jsonread.NumberOf(o.Data, "attempt")
-			n.Name, n.Error = history.CutText(jsonread.Member(o.Data, "name").Text()), history.CutText(history.ErrorText(jsonread.Member(o.Data, "error").Raw))
 		}
 	default:
 		return nil
 	}
 	x.tx.Note(n)
 	if n.Again || blocks {
-		failures.PutFailing(x.tx, r, failures.FailingStep{Seq: n.Seq, Name: n.Name, Attempts: n.Attempt, Error: n.Error})
+		name := history.CutText(jsonread.Member(o.Data, "name").Text())
+		failure := history.CutText(history.ErrorText(jsonread.Member(o.Data, "error").Raw))
+		failures.PutFailing(x.tx, r, failures.FailingStep{Seq: n.Seq, Name: name, Attempts: n.Attempt, Error: failure})
 		return nil
 	}
 	return failures.DropFailing(x.tx, r, n.Seq)

@@ -58,7 +58,6 @@ type Step struct {
 	Number, Seq uint64
 	Again       bool
 	Attempt     uint64
-	Name, Error string
 }
 
 // Bulk says that a bulk repair has begun. A bulk repair retries or dismisses many failed runs.

@@ -122,7 +122,7 @@ func (p *planner) checkRetry(r *rows.Run) error {
 func (p *planner) choose(r *rows.Run, n *ending, step string) (causes []failedWork, cut event.Revision) {
 	doubtful, sure := n.causes(step)
 	if steps := slices.DeleteFunc(slices.Clone(sure), func(f failedWork) bool { return !f.ofStep() }); len(steps) > 0 && !r.Marked(rows.MarkHashed) {
-		sure = steps // Older workers can ignore only step failures. Another retry must handle the rest.
+		sure = steps // The code of a run from before feature level 5 can ignore only step failures. Another retry must handle the rest.
 	}
 	if len(doubtful) > 0 && !n.compensated {
 		others := append(n.canceledBy(doubtful[0].revision), sure...)

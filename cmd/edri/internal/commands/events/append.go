@@ -39,7 +39,7 @@ command fails with the error "id_conflict".`,
 	flags := cmd.Flags()
 	f.Register(cmd)
 	flags.StringVar(&f.expected, "expected", "any", "optimistic concurrency: append only if the stream is at this revision (0 for a new stream); 'exists' requires an existing stream, and 'any' skips the check")
-	flags.StringVar(&f.deliverAt, "deliver-at", "", "append later: at a time such as 2026-12-18 10:00 (UTC), or after a duration such as 1d")
+	flags.StringVar(&f.deliverAt, "deliver-at", "", "append later: at a time such as 2026-12-18 10:00 (UTC), or after a duration such as 1d; the event gets the id ID@TIME")
 	flags.StringVar(&f.key, "key", "", "idempotency key: the same event with the same key is a duplicate, even if its id differs")
 	cmd.MarkFlagsMutuallyExclusive("expected", "deliver-at")
 	cmd.MarkFlagsMutuallyExclusive("key", "deliver-at")

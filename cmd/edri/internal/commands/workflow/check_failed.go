@@ -19,10 +19,6 @@ import (
 func exportFailedRuns(ctx context.Context, a *app.App, dir string, limit uint64, runs map[string]client.RunID) error {
 	folders := historyFolders{dir: filepath.Join(dir, checking.FailedFolder)}
 	failed, err := exportRuns(ctx, a, folders, `status = "failed" and unresolved = true`, limit)
-	if event.CodeOf(err) == event.CodeInvalid {
-		a.WarnOperator("failed runs are not checked: the node is too old to list the unresolved ones")
-		return nil
-	}
 	for file, run := range failed {
 		runs[filepath.Join(checking.FailedFolder, file)] = run
 	}

@@ -106,7 +106,8 @@ async def subscribe(
         kept = {k: v for k, v in was.items() if k != "target"}  # the cluster keeps the target, and its maker
         config = {**kept, **named, "filter": _with_types(was.get("filter", ""), selection)}
         is_complete = "onLoss" in was  # the node adds it when a subscription is defined
-        if is_complete and all((config[k] or _DEFAULTS.get(k, "")) == was.get(k, "") for k in (*named, "filter")):
+        is_same = bool(was) and all((config[k] or _DEFAULTS.get(k, "")) == was.get(k, "") for k in (*named, "filter"))
+        if is_complete and is_same:
             break
         create = {"name": name, "config": config, "start": start, "ensure": bool(found)}
         try:
@@ -115,6 +116,8 @@ async def subscribe(
             else:
                 await sessions.commit([encode({"createSubscription": create})])
         except Error as error:
+            if error.code == "denied" and is_same:  # a worker needs no right to define a subscription that it leaves as it is
+                break
             if error.code == "check_failed" and "the ordering key of" in error.message and not found.get("members"):
                 advice = (
                     f"run the handler with its previous ordering key {was.get('orderingKey', '')!r} until its pending "

@@ -36,12 +36,11 @@ Send = Callable[[list[list[bytes]]], Awaitable[Sequence["Message | Error"]]]
 
 
 class Batcher:
-    """Belongs to one loop. Transactions need sessions. Without sharing, each transaction has its own request."""
+    """Belongs to one loop. Transactions need sessions."""
 
-    def __init__(self, send: Send, sessions: SharingSessions | None = None, sharing: bool = True) -> None:
+    def __init__(self, send: Send, sessions: SharingSessions | None = None) -> None:
         self._send = send
         self._sessions = sessions
-        self._sharing = sharing
         self._lanes: dict[int, tuple[deque[Write], asyncio.Task[None]]] = {}
         self._new_lanes = itertools.count(1)
         self._round: Round | None = None
@@ -62,7 +61,7 @@ class Batcher:
     def _enqueue(self, write: Write) -> None:
         if not write.plain:
             waiting = [earlier.lane for earlier in write.after if earlier.follows_transaction]
-            write.lane = min(waiting) if waiting and self._sharing else next(self._new_lanes)
+            write.lane = min(waiting) if waiting else next(self._new_lanes)
         if write.lane in self._lanes and not self._lanes[write.lane][1].done():
             self._lanes[write.lane][0].append(write)
         else:
@@ -110,9 +109,6 @@ class Batcher:
                 batch = batch[1:]
                 continue
             outcomes = await self._send_commits(wanted)
-            if not outcomes:
-                await self._commit_without_sharing(batch)
-                return
             if is_outage(outcomes[-1]):
                 outcomes += _for_each(batch[len(outcomes) :], not_sent())
             await _end(batch, [o["results"][0] if write.plain and isinstance(o, dict) else o for write, o in zip(batch, outcomes)])
@@ -126,12 +122,6 @@ class Batcher:
             return await self._sessions.commit_many(commits, lambda: all(write.outcome.done() for write in batch))
         except Exception as error:  # noqa: BLE001 (the writers raise it)
             return _for_each(batch, error)
-
-    async def _commit_without_sharing(self, batch: list[Write]) -> None:
-        apart = Batcher(self._send, self._sessions, sharing=False)
-        for write in batch:
-            apart._enqueue(write)
-        await asyncio.wait([write.ended for write in batch])
 
 
 async def _end(batch: list[Write], outcomes: Sequence[Message | Exception]) -> None:

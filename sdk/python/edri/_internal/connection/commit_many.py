@@ -27,7 +27,7 @@ class SharingSessions(Sessions):
     async def commit_many(self, commits: list[list[bytes]], canceled: Callable[[], bool]) -> list[Message | Exception]:
         """Executes commits in order, and returns the outcomes of the first ones. The others will never take effect.
 
-        It returns no outcome only if the node cannot take several commits. An exception applies to all commits.
+        It returns at least one outcome. An exception applies to all commits.
         """
         async with self._transport.io.limit("sessions", MAX_SESSIONS):
             if canceled():
@@ -38,9 +38,6 @@ class SharingSessions(Sessions):
             session = await self._take(tries)
             sent = list(takewhile(lambda ops: not self._transport.epochs.refusal(session.epoch_hex, ops), commits))
             outcomes = await self._send_many(session, sent, tries) if sent else []
-            if outcomes is None:
-                self._release(session, 0)
-                return []
             if tries.in_doubt:
                 session.reserved = session.done + len(sent)
             self._release(session, len(outcomes))
@@ -56,13 +53,13 @@ class SharingSessions(Sessions):
                     outcomes.append(error)
             return outcomes
 
-    async def _send_many(self, session: Session, commits: list[list[bytes]], tries: Tries) -> list[Message | Exception] | None:
-        """Returns the outcomes up to the first commit without a result, or None if the node lacks the procedure."""
+    async def _send_many(self, session: Session, commits: list[list[bytes]], tries: Tries) -> list[Message | Exception]:
+        """Returns the outcomes up to the first commit without a result."""
         request = b'{"commits":[' + b",".join(session.encode(ops, i) for i, ops in enumerate(commits)) + b"]}"
         try:
             results = (await self._transport.call("Commits/CommitMany", request, tries)).get("results", [])
-        except Error as error:
-            return None if error.message.startswith("HTTP 404") and not tries.failures else []
+        except Error:
+            return []
         outcomes: list[Message | Exception] = []
         for ops, result in zip(commits, takewhile(_is_result, results)):
             self._transport.epochs.saw_result(session.epoch_hex, ops, result)

@@ -48,7 +48,7 @@ class Epochs:
         return self._period.moves
 
     def meet(self, epoch: str | None) -> str:
-        """Notes and returns the epoch of an answer. Older nodes name it only in their status."""
+        """Notes and returns the epoch of an answer."""
         before = self._period
         if epoch and epoch != before.epoch:
             self._period = _Period(epoch, before.moves + 1 if before.epoch else 0)

@@ -145,8 +145,6 @@ class Effects:
             if effect.pass_signal and "cause" in defaults:  # two such starts with one id can make two runs
                 defaults["cause"] = f"{self._id}/{index}"
             start = encode_op(replace(effect, id=defaults["id"]), self._source)["startRun"]
-            if effect.conflict == "use":  # the node sets this option only for a client's start
-                start["sameWorkflow"] = True
             return {"startRun": {**defaults, **start}}
         op = encode_op(with_event(effect, lambda event: self._complete(event, str(index))), self._source)
         if isinstance(effect, AppendLater) and not as_event(effect.event).id:

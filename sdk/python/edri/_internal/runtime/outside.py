@@ -10,7 +10,7 @@ T = TypeVar("T")
 
 
 def outside_workflow(function: Callable[..., T], *args: Any) -> T:
-    """Makes a trial. A constructor that it calls cannot change the run, as by drawing a random number."""
+    """Calls a function so that it cannot change the run, as by drawing a random number."""
     loop = _get_running_loop()
     _set_running_loop(None)
     try:
