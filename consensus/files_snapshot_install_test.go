@@ -150,7 +150,9 @@ func (c *simCluster) crashDuringInstall(n int) (reached bool) {
 	c.Helper()
 	injector := fault.CrashAt(n)
 	died := make(chan struct{}, 1)
+	usual := c.tune
 	c.tune = func(name string, cfg *consensus.Config) {
+		usual(name, cfg)
 		if name == "n3" {
 			cfg.Seam = injector.Seam()
 			cfg.Fatal = func(_ int, err error) {
@@ -169,7 +171,7 @@ func (c *simCluster) crashDuringInstall(n int) (reached bool) {
 		_ = c.node("n3").Abandon()
 		c.forget("n3")
 	}
-	c.tune = nil
+	c.tune = usual
 	return injector.Fired()
 }
 

@@ -34,6 +34,7 @@ import (
 //	outage      this and all later requests are lost
 //	hang        the request gets no answer
 //	empty       the proxy answers 200 without a body
+//	missing     the proxy answers 404, as a node that is no host does
 //	lose        the request is executed, and its answer is lost
 //	502         the request is executed, and the proxy answers in the node's place
 //	unsure      the commits are executed, and the node says that it has lost sight of all but the first
@@ -129,6 +130,9 @@ func (p *sdkProxy) forward(w http.ResponseWriter, r *http.Request, fault string)
 		<-r.Context().Done()
 		return nil
 	case "empty":
+		return nil
+	case "missing":
+		http.NotFound(w, r)
 		return nil
 	case "deny":
 		r.Header.Set("Authorization", "Bearer wrong")
