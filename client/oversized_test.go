@@ -23,7 +23,7 @@ func TestAnOversizedAnswerIsNotAskedForAgain(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	c, err := New(Config{Servers: []string{server.URL}, HTTPClient: server.Client()})
+	c, err := New(Config{Servers: []string{server.URL}, HTTPClient: server.Client(), AllowOlderNodes: true})
 	if err != nil {
 		t.Fatal(err)
 	}

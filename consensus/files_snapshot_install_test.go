@@ -152,7 +152,9 @@ func (c *simCluster) crashDuringInstall(n int) (reached bool) {
 	died := make(chan struct{}, 1)
 	usual := c.tune
 	c.tune = func(name string, cfg *consensus.Config) {
-		usual(name, cfg)
+		if usual != nil {
+			usual(name, cfg)
+		}
 		if name == "n3" {
 			cfg.Seam = injector.Seam()
 			cfg.Fatal = func(_ int, err error) {

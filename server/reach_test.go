@@ -102,7 +102,7 @@ func testStarts(g *gate) {
 		{"starter", "mine", signals, true, succeeds},
 		{"owner", "mine", signals, false, succeeds},
 		{"owner", "mine", terminates, false, succeeds},
-		{"both", "payroll", signals, false, succeeds},
+		{"both", "payroll", signals, false, "another workflow"},
 		{"both", "payroll", terminates, false, succeeds},
 		{access.Admin, "payroll", terminates, false, succeeds},
 	} {

@@ -8,7 +8,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// In changedInputs, each version of the program passes another input to the charge, and records it.
+// In changedInputs, each version of the program passes another input to the charge, and records it. A person says
+// before each deploy that it is the same work.
 func changedInputs() row {
 	type bill struct {
 		Piece   string
@@ -16,6 +17,9 @@ func changedInputs() row {
 	}
 	return runs("changed inputs", goWorker(func(s *site) []workflows.Defined {
 		w, version := s.world, s.version
+		if version > 0 {
+			check(s.AnswerChanges(s.ctx, fulfil, 0, workflows.ChangeAnswer{Name: "charge", Work: workflows.SameWork}))
+		}
 		charge := workflows.NewStep("charge", func(ctx context.Context, b bill) (string, error) { return w.bookInStep(ctx, b.Piece) })
 		return []workflows.Defined{s.paying(fulfil, func(ctx workflows.Context, piece string) (string, error) {
 			return charge.Do(ctx, bill{piece, version})

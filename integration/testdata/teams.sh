@@ -14,7 +14,7 @@ restart_everything() {
 }
 
 uses_its_other_objects() {
-  as "$1" subscriptions create "$1.mail" --stream-prefix "$1/" &&
+  as "$1" subscriptions create "$1.mail" --stream-prefix "$1/" --from now &&
     as "$1" schedule create "$1.daily" --every 24h --type day.ended --stream "$1/days" --source "/$1" &&
     as "$1" kv bucket create "$1" && as "$1" kv put --bucket "$1" "$1-1" 1
 }

@@ -132,15 +132,12 @@ func commandCaller(node *cluster.Node) caller {
 
 var consoleRequests = map[string]string{
 	"get":    "GET /console/key?key=NAME&bucket=VALUE",
-	"update": "POST /console/do/run.update run=NAME/NUMBER&name=VALUE&once=7",
 	"signal": "POST /console/do/run.signal run=NAME/VALUE&name=end&once=NAME",
 }
 
-func consoleCaller(node *cluster.Node, c *client.Client) caller {
+func consoleCaller(node *cluster.Node) caller {
 	return func(t *testing.T, verb, name, value string) error {
-		run, _ := c.Run(t.Context(), client.RunID{ID: name}, client.Linearizable) // only an update needs the number
-		request := strings.ReplaceAll(spell(t, consoleRequests, verb, name, value), "NUMBER", strconv.FormatUint(run.Number, 10))
-		return sendHTTP(t, node.URL(), request, "application/x-www-form-urlencoded")
+		return sendHTTP(t, node.URL(), spell(t, consoleRequests, verb, name, value), "application/x-www-form-urlencoded")
 	}
 }
 
@@ -208,9 +205,10 @@ var procedureCalls = map[string]string{
 	"book": `Events/Commit {"ops": [{"append": {"stream": "NAME", "event": {"specVersion": "1.0", "source": "/rules", "id": "NAME", "type": "paid"}}},
 		{"putKey": {"bucket": "default", "key": "NAME", "value": "BASE64"}}]}`,
 	"subscribe": `Subscriptions/Create {"name": "NAME", "config": {"stream": "NAME", "maxHoldAge": "3600000000000"}}`,
-	"start":     `Workflows/Start {"id": "NAME", "workflow": "VALUE", "conflict": "USE"}`,
+	"start":     `Workflows/Start {"id": "NAME", "type": "VALUE", "conflict": "USE"}`,
 	"update":    `Workflows/Update {"id": "NAME", "updateId": "7", "name": "VALUE"}`,
-	"schedule":  `Schedules/Create {"name": "NAME", "spec": {"cron": "VALUE", "action": {"append": {"stream": "NAME", "event": {"type": "due"}}}}}`,
+	"schedule": `Schedules/Create {"name": "NAME", "spec": {"cron": "VALUE",
+		"action": {"append": {"stream": "NAME", "event": {"specVersion": "1.0", "source": "/rules", "id": "NAME", "type": "due"}}}}}`,
 	"remind": `Schedules/AppendLater {"stream": "NAME", "at": "NANOSECONDS",
 		"event": {"specVersion": "1.0", "source": "/rules", "id": "NAME", "type": "due"}}`,
 }

@@ -76,7 +76,10 @@ var rules = []rule{
 		"console": "its starts never use an open run",
 		"gateway": noSuchCall,
 	}},
-	{name: "Updates", check: ruleScene.updateIDKeepsItsName, cannot: by{"gateway process node": noSuchCall}},
+	{name: "Updates", check: ruleScene.updateIDKeepsItsName, cannot: by{
+		"gateway process node": noSuchCall,
+		"console":              "a person cannot choose the id of an update",
+	}},
 	{name: "Handles of runs", check: ruleScene.handleFollowsItsRun, cannot: by{
 		"http grpc":    "a number without the field follow names one run exactly, and the call fails with run_ended",
 		"process node": "its signals name a run by its id alone",
@@ -114,7 +117,7 @@ var rules = []rule{
 	ofLanguage("Waits for a subscription", "python", "test_a_wait_lists_earlier_losses"),
 	{name: "Queues", testedBy: by{
 		"go": "TestAWorkerAppliesItsQueueLimitsWhenItStarts", "python": "test_the_limits_of_queues_apply_when_a_worker_starts",
-		"typescript": `row("queues"`,
+		"typescript": `withClient("queues"`,
 	}, cannot: by{"others": noCode}},
 	{name: "Commits in kept tunnels", testedBy: by{
 		"go": "TestDrawnConversationsInGo", "python": "TestDrawnConversationsInPython", "typescript": "playsDrawnConversations",

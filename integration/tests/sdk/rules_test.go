@@ -130,7 +130,7 @@ func startInterfaces(t *testing.T) (*cluster.Cluster, *client.Client, map[string
 		"python":     python.with("EDRI_URL=" + first.URL()).caller,
 		"typescript": typescript.with("EDRI_URL=" + first.URL()).caller,
 		"command":    commandCaller(first),
-		"console":    consoleCaller(first, c),
+		"console":    consoleCaller(first),
 		"gateway":    gatewayCaller(t, nodes),
 		"process":    workerCaller(c, "process"),
 		"node":       workerCaller(c, "node"),
@@ -190,13 +190,13 @@ func (s ruleScene) start(continues bool) client.RunID {
 func (s ruleScene) emptyValueIsRefused() {
 	s.append()
 	s.succeeds("select", s.name)
-	s.fails("select", "", "empty", "required")
+	s.fails("select", "", "empty", "required", "is missing")
 }
 
 func (s ruleScene) missingBucketIsAnError() {
 	harness.Must(s, errorOf(s.client.Bucket("default").Put(s.ctx, s.name, []byte("1"), client.PutOptions{})))
 	s.succeeds("get", "default")
-	s.fails("get", "misspelt", "no such bucket", "no bucket", `bucket "misspelt" does not exist`)
+	s.fails("get", "misspelt", "the bucket does not exist", `"misspelt" does not exist`, `"misspelt\" does not exist`)
 }
 
 func (s ruleScene) duplicateFailsItsCommit() {
@@ -237,7 +237,7 @@ func (s ruleScene) lossRaisesAnAlarm() {
 func (s ruleScene) startUsesNoOtherWorkflow() {
 	s.start(false)
 	s.succeeds("start", "ruled")
-	s.fails("start", "other", "workflow ruled", `workflow "ruled"`)
+	s.fails("start", "other", "belongs to another workflow")
 }
 
 func (s ruleScene) updateIDKeepsItsName() {
@@ -293,6 +293,7 @@ func (s ruleScene) commandNeverMixesTwoAnswers() {
 
 // A node that is cut off cannot know the latest writes. The check stops the other two nodes while it reads.
 func (s ruleScene) readIsLinearizable() {
+	harness.Must(s, s.nodes.WaitReady(s.ctx))
 	s.succeeds("read", "50")
 	for _, other := range s.nodes.Nodes()[1:] {
 		harness.Must(s, other.Pause())

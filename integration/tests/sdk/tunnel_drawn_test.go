@@ -33,8 +33,7 @@ type conversation struct {
 	Name     string `json:"name"` // also the stream of the handler's effects
 	Messages int    `json:"messages"`
 	Greets   bool   `json:"greets"`
-	// Caller is "restarts" (with a callback), "plain" (without), "older" (also without a declaration), "leaves" or
-	// "aborts".
+	// Caller is "restarts" (with a callback), "plain" (without), "leaves" or "aborts".
 	Caller   string        `json:"caller"`
 	Attempts []attemptPlan `json:"attempts"` // the last one repeats
 }
@@ -71,7 +70,7 @@ type handled struct {
 
 func drawConversation(seed uint64) conversation {
 	r := rand.New(rand.NewPCG(seed, 0))
-	callers := []string{"restarts", "restarts", "restarts", "plain", "older", "leaves", "aborts"}
+	callers := []string{"restarts", "restarts", "restarts", "plain", "plain", "leaves", "aborts"}
 	c := conversation{Name: fmt.Sprint("seed", seed), Messages: 1 + r.IntN(4), Greets: r.IntN(2) == 0, Caller: callers[r.IntN(len(callers))]}
 	drawWords := func(message int) []string {
 		words := []string{}
@@ -147,61 +146,50 @@ func (c conversation) judge(h heard, effects []handled, outcome error) error {
 	return nil
 }
 
-// traps are the conversations that go wrong without the defaults of 0.7, with a part of the judge's words.
-func traps() (list []conversation, faults []string) {
+// traps are conversations in which a retry or a close could mix two answers or lose a message.
+func traps() []conversation {
 	says := func(text string) []answerPlan { return []answerPlan{{strings.Fields(text), []string{}}} }
 	silent := slices.Repeat(says(""), 2)
 	return []conversation{
-			{Name: "varies", Messages: 1, Caller: "restarts", Attempts: []attemptPlan{
-				{FailsAt: 4, Answers: says("you may take both")}, {Answers: says("do not take both")},
-			}},
-			{Name: "ahead", Messages: 2, Caller: "plain", Attempts: []attemptPlan{
-				{Ahead: 1, FailsAt: 4, Answers: silent}, {Answers: silent},
-			}},
-			{Name: "leaves", Messages: 2, Caller: "leaves", Attempts: []attemptPlan{{Answers: silent}}},
-			{Name: "repeats", Messages: 2, Caller: "plain", Attempts: []attemptPlan{
-				{FailsAt: 4, Answers: []answerPlan{{[]string{}, []string{"a"}}, {[]string{"b"}, []string{"c"}}}},
-				{Answers: []answerPlan{{[]string{}, []string{"a"}}, {[]string{"b"}, []string{"c"}}}},
-			}},
-		},
-		[]string{`["you" "may" "take" "both"]`, "not one for each message", "the caller closed the tunnel", ""}
+		{Name: "varies", Messages: 1, Caller: "restarts", Attempts: []attemptPlan{
+			{FailsAt: 4, Answers: says("you may take both")}, {Answers: says("do not take both")},
+		}},
+		{Name: "ahead", Messages: 2, Caller: "plain", Attempts: []attemptPlan{
+			{Ahead: 1, FailsAt: 4, Answers: silent}, {Answers: silent},
+		}},
+		{Name: "leaves", Messages: 2, Caller: "leaves", Attempts: []attemptPlan{{Answers: silent}}},
+		{Name: "repeats", Messages: 2, Caller: "plain", Attempts: []attemptPlan{
+			{FailsAt: 4, Answers: []answerPlan{{[]string{}, []string{"a"}}, {[]string{"b"}, []string{"c"}}}},
+			{Answers: []answerPlan{{[]string{}, []string{"a"}}, {[]string{"b"}, []string{"c"}}}},
+		}},
+	}
 }
 
-// player plays conversations with a declaration, which may be empty, in the subscription and type with a name.
-type player func(t *testing.T, url, declared, name string, list []conversation) []heard
+// player plays conversations in the subscription and type with a name.
+type player func(t *testing.T, url, name string, list []conversation) []heard
 
-// playConversations judges a language with and without the declaration.
+// playConversations judges a language.
 func playConversations(t *testing.T, play player) {
 	url := harness.Start(t, 1).URLs()[0]
-	c, err := client.New(client.Config{Defaults: "0.7", Servers: []string{url}})
-	harness.Must(t, err)
-	defer c.Close()
-	for name, declared := range map[string]string{"undeclared": "", "declared": "0.7"} {
-		list, faults := traps()
-		if declared != "" {
-			for n := range *conversations {
-				list = append(list, drawConversation(*firstConversation+n))
-			}
-			faults = make([]string, len(list))
-		}
-		for i := range list {
-			list[i].Name = name + "/" + list[i].Name
-		}
-		ctx, restarts, refusals := harness.Within(t, time.Minute), 0, 0
-		for i, h := range play(t, url, declared, name, list) {
-			effects, outcome := outcomeOfConversation(t, ctx, c, h.ID, list[i].Name)
-			if err := list[i].judge(h, effects, outcome); (err == nil) != (faults[i] == "") || !strings.Contains(fmt.Sprint(err), faults[i]) {
-				t.Errorf("%s: the judge says %v, want %q\n%+v", list[i].Name, err, faults[i], list[i])
-			}
-			if slices.ContainsFunc(h.Items, func(item any) bool { _, ok := item.(float64); return ok }) {
-				restarts++
-			}
-			if h.Error != "" {
-				refusals++
-			}
-		}
-		t.Logf("%s: of %d callers, %d took a restart, and %d got an error instead", name, len(list), restarts, refusals)
+	c := harness.Connect(t, url)
+	list := traps()
+	for n := range *conversations {
+		list = append(list, drawConversation(*firstConversation+n))
 	}
+	ctx, restarts, refusals := harness.Within(t, time.Minute), 0, 0
+	for i, h := range play(t, url, "chat", list) {
+		effects, outcome := outcomeOfConversation(t, ctx, c, h.ID, list[i].Name)
+		if err := list[i].judge(h, effects, outcome); err != nil {
+			t.Errorf("%s: %v\n%+v", list[i].Name, err, list[i])
+		}
+		if slices.ContainsFunc(h.Items, func(item any) bool { _, ok := item.(float64); return ok }) {
+			restarts++
+		}
+		if h.Error != "" {
+			refusals++
+		}
+	}
+	t.Logf("of %d callers, %d took a restart, and %d got an error instead", len(list), restarts, refusals)
 }
 
 func outcomeOfConversation(t *testing.T, ctx context.Context, c *client.Client, id event.Position, stream string) (effects []handled, _ error) {
@@ -221,10 +209,10 @@ func outcomeOfConversation(t *testing.T, ctx context.Context, c *client.Client, 
 // playWith returns the player for a program that reads conversations and prints what its callers have heard. The program
 // serves the tunnels until its standard input ends.
 func playWith(command func(t *testing.T) *exec.Cmd) player {
-	return func(t *testing.T, url, declared, name string, list []conversation) (all []heard) {
+	return func(t *testing.T, url, name string, list []conversation) (all []heard) {
 		cmd := command(t)
 		var logged bytes.Buffer
-		cmd.Args, cmd.Env, cmd.Stderr = append(cmd.Args, name, declared), append(cmd.Env, "EDRI_URL="+url), &logged
+		cmd.Args, cmd.Env, cmd.Stderr = append(cmd.Args, name), append(cmd.Env, "EDRI_URL="+url), &logged
 		in, err := cmd.StdinPipe()
 		harness.Must(t, err)
 		out, err := cmd.StdoutPipe()

@@ -21,13 +21,8 @@ import (
 
 // The Go program for the conversations of tunnel_drawn_test.go. Each SDK has a program like it among its tests.
 
-func playInGo(t *testing.T, url, declared, name string, list []conversation) []heard {
-	c, err := client.New(client.Config{Defaults: declared, Servers: []string{url}})
-	harness.Must(t, err)
-	defer c.Close()
-	older, err := client.New(client.Config{Servers: []string{url}})
-	harness.Must(t, err)
-	defer older.Close()
+func playInGo(t *testing.T, url, name string, list []conversation) []heard {
+	c := harness.Connect(t, url)
 	m, err := managers.New(name, managers.Config{
 		Logger: slog.New(slog.DiscardHandler), Subscription: event.Subscription{MaxDeliver: 10, Backoff: []time.Duration{time.Millisecond}},
 	})
@@ -45,12 +40,8 @@ func playInGo(t *testing.T, url, declared, name string, list []conversation) []h
 	})
 	all := make([]heard, len(list))
 	for i, plan := range list {
-		caller := c
-		if plan.Caller == "older" {
-			caller = older
-		}
 		callers.Go(func() {
-			if err := callConversation(ctx, caller, typ, plan, &all[i]); err != nil {
+			if err := callConversation(ctx, c, typ, plan, &all[i]); err != nil {
 				all[i].Error = err.Error()
 			}
 		})
