@@ -141,7 +141,7 @@ func (s *Subscription) Fields() []SubscriptionField {
 		numberField("version", &s.Version, 1, math.MaxUint32,
 			"version number of these settings; a program that declares a lower version is rejected"),
 		textField("on_loss", &s.OnLoss, checkOnLoss,
-			"if retention deletes unhandled events, raise an alarm (alarm) or only list the loss (allow); by default, an alarm if both hold limits have their defaults"),
+			"if retention deletes unhandled events, raise an alarm (alarm) or only list the loss (allow); the default is alarm"),
 	}
 }
 

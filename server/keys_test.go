@@ -79,7 +79,7 @@ func TestKeysOfANode(t *testing.T) {
 	_, err = b.Get(ctx, "none", client.KeyReadOptions{Stale: true})
 	codeIs(t, "no key", err, event.CodeNotFound)
 	_, err = c.Bucket("none").Get(ctx, "none", client.KeyReadOptions{})
-	codeIs(t, "no bucket", err, event.CodeNotFound)
+	codeIs(t, "no bucket", err, event.CodeInvalid)
 	must[event.Position](t)(b.Delete(ctx, "k", client.DeleteOptions{}))
 	list, cut, err := b.History(ctx, "k", client.KeyReadOptions{})
 	if err != nil || cut || len(list) != 3 || list[2].Kind != client.KeyDeleted {

@@ -202,7 +202,7 @@ func testTunnelEffects(t tunneler, o client.TunnelOptions) {
 				effects.Appends[0].Expected = 99
 			}
 			if err == nil && h.Commit(effects, "did "+m) != nil {
-				err = h.Send("refused")
+				err = h.Commit(managers.Effects{}, "refused")
 			}
 			if err != nil || m == "crash" && h.Kept() {
 				return errors.Join(err, errors.New("after the commit"))
@@ -232,7 +232,7 @@ func testClosing(t tunneler, o client.TunnelOptions) {
 	})
 	c := t.open(typ, o)
 	t.echoes(c, "a")
-	t.ok(errors.Join(c.Close(), c.Close()))
+	t.ok(errors.Join(c.Abort(), c.Close()))
 	codeIs(t.T, "the handler's context", <-causes, event.CodeBroken)
 
 	c = t.open(typ, o)

@@ -59,7 +59,7 @@ func TestTheAuditShowsWhoAcceptedWhichRisks(t *testing.T) {
 
 func TestTheAuditShowsTheRiskThatEndedAPause(t *testing.T) {
 	slow.Test(t)
-	r, bank := newRestorable(t), payrollBank{booked: map[string]string{}, stop: func() {}}
+	r, bank := newRestorableWithOlderRuns(t), payrollBank{booked: map[string]string{}, stop: func() {}}
 	ann := r.as("ann", "oncall")
 	bank.deploy(r, "pay:ann pay:bob pay:cy", losesAnswerFor("bob"))
 	r.says(6, "workflow start payroll --id p --wait")

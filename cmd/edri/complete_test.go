@@ -37,7 +37,7 @@ func nodeWithNames(t *testing.T) (url string) {
 		for _, line := range []string{
 			"edri events append --type t --stream @-stream",
 			"edri events append --type t --stream @-\u202eunprintable",
-			"edri subscriptions create @-subscription",
+			"edri subscriptions create @-subscription --from now",
 			"edri kv bucket create @-bucket",
 			"edri schedule create @-schedule --at 1d --type t",
 			"edri workflow start @-workflow --id @-run",

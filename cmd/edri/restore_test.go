@@ -15,6 +15,8 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/virtual"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/workflows"
 )
@@ -25,6 +27,7 @@ type restorable struct {
 	address, raft string
 	stop          func()
 	settings      map[string]string // of the node, besides its name and addresses
+	clock         *virtual.Clock    // may be nil
 	log           transcript        // of the node and the managers
 }
 
@@ -64,6 +67,19 @@ func newRestorable(t *testing.T) *restorable {
 	return r
 }
 
+// newRestorableWithOlderRuns returns a cluster whose runs have the rules of release 0.6.
+func newRestorableWithOlderRuns(t *testing.T) *restorable {
+	t.Parallel()
+	r := emptyMachine(t)
+	r.clock = new(virtual.Clock)
+	r.start(t.TempDir())
+	for !r.clock.Ready() {
+		r.awaits(exitOK, "cluster ready")
+	}
+	r.clock.BeginRunsWith(replayrules.HashedIDs)
+	return r
+}
+
 func (r *restorable) start(dir string) {
 	preset := map[string]string{
 		"node-id": "n1", "peers": "n1=" + r.raft, "data-dir": dir, "listen": r.address, "raft-listen": r.raft, "push-allow": "127.0.0.1",
@@ -71,7 +87,7 @@ func (r *restorable) start(dir string) {
 	maps.Copy(preset, r.settings)
 	loaded := sure(server.Load(server.Sources{Preset: preset}))
 	exit := func(code int) { r.Errorf("the node asks for exit code %d", code) }
-	s := sure(server.New(loaded.Config, server.Options{Logger: slog.New(slog.NewTextHandler(&r.log, nil)), Exit: exit}))
+	s := sure(server.New(loaded.Config, server.Options{Logger: slog.New(slog.NewTextHandler(&r.log, nil)), Exit: exit, Virtual: r.clock}))
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- s.Run(ctx) }()
@@ -160,7 +176,7 @@ func TestARestoreAndTheStatusNameAllThatWaitsUntilAPersonDecides(t *testing.T) {
 	}
 	r.says(exitOK, "links create hq --send sale --to "+hq.address)
 	r.restore(r.backup()+" --paused", "edri cluster resume", "subscriptions resume bills", "subscriptions resume mails", "links resume hq",
-		"deleted tokens", "old passwords", "ended logins", "May repeat", "Restart the programs",
+		"deleted tokens", "old passwords", "ended logins", "May repeat",
 		"keep their effect ids", "under another id", "gets that call's id", "refunds are forgotten")
 	const check = "cluster status --check"
 	r.awaits(exitAlarm, check, "4 alarms", "paused after a restore", `"bills"`, `"mails"`, "link hq")

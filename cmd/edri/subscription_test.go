@@ -149,7 +149,7 @@ func TestTheGuideDescribesEveryFieldOfASubscription(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := event.Subscription{Name: "NAME"}.WithDefaults()
+	s := event.Subscription{Name: "NAME", OnLoss: event.OnLossAlarm}.WithDefaults() // the node sets OnLoss
 	create, _, err := commandTree().Find([]string{"subscriptions", "create"})
 	if err != nil {
 		t.Fatal(err)

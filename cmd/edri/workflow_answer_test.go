@@ -8,7 +8,7 @@ import (
 
 func TestOneAnswerLetsAllRunsOfADeployContinue(t *testing.T) {
 	slow.Test(t)
-	r, bank := newRestorable(t), payrollBank{defaults: "0.7", booked: map[string]string{}, stop: func() {}}
+	r, bank := newRestorable(t), payrollBank{booked: map[string]string{}, stop: func() {}}
 	bank.deploy(r, "pay:ann pay:bob", losesAnswerFor("bob"))
 	for _, id := range []string{"p", "q", "r"} {
 		r.says(exitOK, "workflow start payroll --id "+id)

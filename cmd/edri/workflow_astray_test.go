@@ -36,8 +36,6 @@ func payrollMain() {
 
 // payrollBank drops repeated ids.
 type payrollBank struct {
-	defaults string // of the worker
-
 	mu     sync.Mutex
 	booked map[string]string
 	stop   func() // of the worker
@@ -57,7 +55,7 @@ func (b *payrollBank) deploy(r *restorable, list string, answer func(context.Con
 		b.mu.Unlock()
 		return 0, answer(ctx, who)
 	})
-	runner := sure(workflows.NewRunner(workflows.Config{Defaults: b.defaults, Logger: slog.New(slog.DiscardHandler), Grace: 1}, code))
+	runner := sure(workflows.NewRunner(workflows.Config{Logger: slog.New(slog.DiscardHandler), Grace: 1}, code))
 	c, ended := r.client(io.Discard), make(chan error, 1)
 	ctx, cancel := context.WithCancel(r.Context())
 	go func() { ended <- runner.Run(ctx, c) }()
@@ -87,7 +85,7 @@ func losesAnswerFor(person string) func(context.Context, string) error {
 
 func TestOnlyAPersonGivesAStepWithAnotherInputANewID(t *testing.T) {
 	slow.Test(t)
-	r, bank := newRestorable(t), payrollBank{booked: map[string]string{}, stop: func() {}}
+	r, bank := newRestorableWithOlderRuns(t), payrollBank{booked: map[string]string{}, stop: func() {}}
 	bank.deploy(r, "pay:ann pay:bob pay:cy", losesAnswerFor("bob"))
 	r.says(exitOK, "workflow start payroll --id p")
 	r.awaits(exitOK, "workflow failures", "failed")
@@ -115,7 +113,7 @@ func TestOnlyAPersonGivesAStepWithAnotherInputANewID(t *testing.T) {
 
 func TestAPersonAcceptsAStepThatOnlyLooksRenamed(t *testing.T) {
 	slow.Test(t)
-	r, bank := newRestorable(t), payrollBank{booked: map[string]string{}, stop: func() {}}
+	r, bank := newRestorableWithOlderRuns(t), payrollBank{booked: map[string]string{}, stop: func() {}}
 	begun := make(chan struct{})
 	bank.deploy(r, "pay:ann", func(ctx context.Context, _ string) error {
 		close(begun)

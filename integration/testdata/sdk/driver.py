@@ -24,7 +24,7 @@ with edri.Client(timeout=20) as client:
         entry = client.get(name)
         print(entry and entry.value)
     elif call == "subscribe":
-        client.subscribe(name, types=more[1:], ordering_key="stream", max_deliver=int(more[0]))
+        client.subscribe(name, types=more[1:] or edri.ANY, ordering_key="stream", max_deliver=int(more[0]))
     elif call == "copy":
         stop = threading.Event()
 

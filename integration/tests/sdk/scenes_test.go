@@ -157,7 +157,7 @@ func (s sdkScene) keepsSettings(t *testing.T) {
 	chosen, err := event.Subscription{
 		Name: "billing", Filter: event.Filter{Exact: map[string]string{"type": "a", "source": "/shop"}}, OrderingKey: "stream", MaxDeliver: 3,
 		Stream: "orders", MaxInFlight: 7, MaxPending: 70, OnDead: event.OnDeadHold, Priority: -5, DeadLetterStream: "dead/bills",
-		MaxHoldAge: time.Hour, MaxHoldBytes: 1 << 30, Description: "bills", Version: 2,
+		MaxHoldAge: time.Hour, MaxHoldBytes: 1 << 30, Description: "bills", Version: 2, OnLoss: event.OnLossAlarm,
 	}.Normalised()
 	harness.Must(t, err)
 	before, err := operator.EnsureSubscription(t.Context(), chosen, managers.Start{})

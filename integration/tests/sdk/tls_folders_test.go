@@ -72,7 +72,7 @@ func (d sdkDriver) takesFolders(t *testing.T) {
 		if shown := r.TLS.PeerCertificates; len(shown) > 0 {
 			name = shown[0].Subject.CommonName
 		}
-		json.NewEncoder(w).Encode(map[string]any{"key": "caller", "revision": "1", "value": []byte(name)})
+		json.NewEncoder(w).Encode(map[string]any{"version": "0.8", "key": "caller", "revision": "1", "value": []byte(name)})
 	}))
 	server.TLS = &tls.Config{
 		Certificates: []tls.Certificate{{Certificate: [][]byte{node.Raw, team.Raw}, PrivateKey: node.key}},

@@ -44,7 +44,7 @@ test("a commit is all or nothing", async ({ client, name }) => {
 });
 
 test("writes go on after refusals", async ({ client, name }) => {
-  await rejects(client.append(name, { type: name }, { expected: NaN }), { code: "invalid" });
+  await rejects(client.append(name, { type: name }, { expected: NaN }), TypeError);
   for (const size of [2 << 20, 12 << 20])
     await rejects(client.append(name, { type: name, data: new Uint8Array(size) }), { code: "too_large" });
   deepEqual((await client.append(name, { type: name })).revision, 1);

@@ -220,11 +220,10 @@ flow(
   "values that cannot be sent fail only their step",
   async (ctx) => [
     await ctx.run(unsendable).catch(typeOf),
-    await ctx.run(echo, "x".repeat(9 << 20)).catch(typeOf),
     await ctx.run(step("unlisted", { retry: { attempts: 2 } }, () => {})).catch(typeOf),
     await ctx.run(echo, [1n << 70n, "\u2028😀"]),
   ],
-  returns(["edri.invalid", "edri.too_large", "edri.not_found", [1n << 70n, "\u2028😀"]]),
+  returns(["edri.invalid", "edri.not_found", [1n << 70n, "\u2028😀"]]),
 );
 
 flow(

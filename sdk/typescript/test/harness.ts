@@ -68,8 +68,8 @@ export class Case {
   }
 
   /** Handles events of this test's type until the test ends. */
-  async consume<T>(handler: Handler<T>, client = this.client, options: ConsumeOptions & { ackWaitMs?: number } = {}) {
-    await this.client.subscribe(this.name, { types: [this.name], backoffMs: [10], ackWaitMs: options.ackWaitMs });
+  async consume<T>(handler: Handler<T>, client = this.client, { ackWaitMs, ...options }: ConsumeOptions & { ackWaitMs?: number } = {}) {
+    await this.client.subscribe(this.name, { types: [this.name], backoffMs: [10], ackWaitMs });
     const stop = new AbortController();
     const running = client.consume(this.name, handler, { ...options, signal: stop.signal });
     this.cleanups.push(

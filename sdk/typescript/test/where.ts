@@ -41,7 +41,7 @@ test("a doubtful read warns", async (t) => {
 
 test("a handler gets only events that match where, until it is removed", async (t) => {
   const settings = { types: [t.name], orderingKey: "stream" };
-  const review = handler(t.name, { ...settings, where }).on(eventType(t.name), (data) => [t.done(data)]);
+  const review = handler(t.name, { orderingKey: "stream", where }).on(eventType(t.name), (data) => [t.done(data)]);
   const stop = new AbortController();
   const working = work({ client: t.client, handlers: [review], signal: stop.signal });
   t.cleanups.push(

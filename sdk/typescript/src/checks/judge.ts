@@ -16,6 +16,9 @@ export interface Judge {
   warn(message: string, error: unknown): void;
 }
 
+/** Returns a value in the form that a call needs, or has the judge refuse it. See rules.ts. */
+export type Rule = (value: unknown, name: string, judge: Judge) => unknown;
+
 /** The judge outside a workflow, and of definitions. Workflow code may make a definition too, such as a queue. */
 export const throwing: Judge = {
   get toleratesMistakes() {

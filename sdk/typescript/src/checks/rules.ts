@@ -5,11 +5,11 @@
 
 import { type Duration, milliseconds } from "../values/duration.js";
 import { ExactNumber } from "../values/exact-json.js";
-import { type Judge, onConsole, throwing } from "./judge.js";
+import { type Judge, onConsole, type Rule, throwing } from "./judge.js";
 import { doubt, lenient } from "./mistakes-stored.js";
 import { warnOnce } from "./warnings.js";
 
-export type Rule = (value: unknown, name: string, judge: Judge) => unknown;
+export type { Rule };
 
 /** A rule for each option of a type, so that the compiler asks for the rule of a new option. */
 export type Fields<T> = Record<T extends unknown ? keyof T : never, Rule>;

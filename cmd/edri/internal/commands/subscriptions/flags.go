@@ -103,7 +103,7 @@ func (f *subscriptionFlags) merge(flags *pflag.FlagSet, s *event.Subscription) e
 	if err != nil {
 		return err
 	}
-	changed := false
+	changed := flags.Changed("remove")
 	for _, flag := range []string{"filter", "type", "type-prefix", "source", "subject"} {
 		if flags.Changed(flag) {
 			s.Filter, changed = given.Filter, true
