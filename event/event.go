@@ -46,6 +46,9 @@ const (
 	AttrPartitionKey = "partitionkey"
 	AttrTraceParent  = "traceparent"
 	AttrTraceState   = "tracestate"
+	// AttrDecided marks the events of a decider. If such an event does not find its expected revision, its handler or
+	// step is called again, and uses up no attempt.
+	AttrDecided = "edridecided"
 )
 
 // edri's attributes that the server sets. It refuses them from producers, except AttrActor and

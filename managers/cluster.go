@@ -84,7 +84,8 @@ type Consumer struct {
 	// Refused, if set, is called when the cluster refuses a settlement, for example for conflicting
 	// effects or a lost lease. Unless the error is already_acked, the event is redelivered to this
 	// or another member. If the member still has the lease, Consume sends a Nak with the error as
-	// its reason.
+	// its reason. After a conflict on a decider's stream, Consume instead calls Handle again, until
+	// Timeout has passed since the first call.
 	Refused func(d Delivery, err error)
 }
 

@@ -89,6 +89,9 @@ func (r *live) giveResult(res *result, a *Advance) {
 	if o == nil || o.kind != opStep || o.state != opAsked || o.attempt != res.attempt {
 		return
 	}
+	if r.repeatAfterConflict(o, res) {
+		return
+	}
 	rec := StepRecord{Seq: res.seq, Name: o.name, Attempt: res.attempt, Started: res.began, Result: res.out, Error: o.attemptError(res.err), Suspect: res.suspect}
 	if res.suspect == suspectSpared {
 		rec.Attempt = o.sparedAttempt()
@@ -111,7 +114,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 		}
 		if timer, ok := record.Do.(SetTimer); ok && o.step.options.Retry.Attempts == 0 && r.m.events >= maxAskedEvents {
 			// The history is nearly full. Keep retrying the step, but do not record its failures.
-			r.begin(o, &unrecordedRetry{timer.After, res.heartbeat})
+			r.begin(o, &unrecordedRetry{after: timer.After, heartbeat: res.heartbeat})
 			return
 		}
 	default:

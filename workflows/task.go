@@ -39,6 +39,8 @@ type task struct {
 	before  json.RawMessage  // the last heartbeat details of earlier attempts, or nil
 	after   time.Duration    // backoff to wait before the attempt starts
 	foreign *foreign.Attempt // the attempt in the SDK; nil for Go code
+	// firstBegan is when the attempt's first call began. It is zero unless the task repeats it after a conflict.
+	firstBegan time.Time
 	// attached is true if an SDK started the attempt while it was connected to another host process. The duration
 	// (age) is how long the attempt had run by then.
 	attached bool
@@ -87,6 +89,11 @@ type result struct {
 	lasting      bool             // the cluster has refused the effects, and a retry cannot help
 	suspect      string           // set if the step may have crashed a worker; see StepRecord.Suspect
 	foreign      *foreign.Attempt // the SDK's attempt that has ended, or nil
+
+	// These fields belong to task_conflict.go.
+	firstBegan time.Time // as in task
+	conflicted bool      // another writer has changed a decider's stream before the commit
+	repeated   bool      // a repeat of the attempt has replaced this result
 }
 
 // resultOf returns a result for the step's current attempt, without running the step.
@@ -95,21 +102,23 @@ func (r *live) resultOf(o *op, err *Error) *result {
 	return &result{seq: o.seq, attempt: o.attempt, began: now, ended: now, err: err}
 }
 
-// unrecordedRetry describes a retry whose preceding failure is not recorded, because the history is nearly full.
+// unrecordedRetry describes a retry whose preceding failure is not recorded, because the history is nearly full, or
+// because the failure was a decider's conflict.
 type unrecordedRetry struct {
-	after     time.Duration
-	heartbeat json.RawMessage // the previous attempt's heartbeat details, or nil
+	after      time.Duration
+	heartbeat  json.RawMessage // the previous attempt's heartbeat details, or nil
+	firstBegan time.Time       // as in task
 }
 
 // begin starts a task for the step's current attempt. The second argument is nil unless the previous failure was
-// left out of a nearly full history.
+// left out of the history.
 func (r *live) begin(o *op, again *unrecordedRetry) {
 	t := r.newTask(o)
 	if r.foreign != nil {
 		t.foreign = &foreign.Attempt{Seq: o.seq, Number: o.attempt}
 	}
 	if again != nil {
-		t.after = again.after
+		t.after, t.firstBegan = again.after, again.firstBegan
 		if again.heartbeat != nil {
 			t.before = again.heartbeat
 		}
@@ -225,6 +234,7 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 		res := &result{seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.Now(), heartbeat: t.lastDetails(), foreign: t.foreign}
 		if err == nil {
 			res.out, res.effects = out, t.effects
+			res.firstBegan = t.firstBegan
 		} else {
 			if refused, ok := errors.AsType[refusedResult](err); ok {
 				err, res.pauses = refused.error, true

@@ -20,6 +20,7 @@ func hasEffects(e *managers.Effects) bool { return e.Len() > 0 }
 func (r *result) refuse(err *event.Error) {
 	details := refusalDetails{err.Code, err.Message}
 	r.lasting = isPermanentRefusal(err) || hasNoRunToStop(r.effects.Runs, err)
+	r.conflicted = isDecidersConflict(r.effects.Appends, err)
 	r.out, r.effects = nil, managers.Effects{}
 	r.err = NewError(ErrorRefused, fmt.Sprintf("the effects of the step cannot be committed: %v", err), details)
 	r.err.Final = r.lasting || err.Code == event.CodeTooLarge // each retry would repeat the work in vain

@@ -20,6 +20,11 @@ func (m *member) beginLocked(d *delivery, now time.Time) {
 		m.goneLocked(old, event.Errorf(event.CodeStaleToken, "position %d was delivered again", d.Position))
 	}
 	d.renewed = now
+	m.startLocked(d)
+}
+
+// startLocked gives a delivery to a handler goroutine, or queues it until one is free.
+func (m *member) startLocked(d *delivery) {
 	d.ctx.parent = m.base
 	m.held[d.Position] = d
 	switch {
@@ -115,6 +120,9 @@ func (m *member) work(w *worker) {
 }
 
 func (m *member) handle(d *delivery) managers.Settlement {
+	if d.pause > 0 && !m.awaitRepeat(d) {
+		return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
+	}
 	if m.gate != nil {
 		if !d.IsRecorded() {
 			// Keep the member on this host for a while. A request that is not stored in the journal waits only
@@ -129,6 +137,9 @@ func (m *member) handle(d *delivery) managers.Settlement {
 	base := context.Context(&d.ctx)
 	if m.consumer.Await != nil {
 		base = m.consumer.Await(base, d.Delivery)
+	}
+	if d.firstBegan.IsZero() {
+		d.firstBegan = time.Now()
 	}
 	ctx, cancel := m.limitTime(base, d)
 	defer cancel()

@@ -100,6 +100,10 @@ type delivery struct {
 	sends   int    // how often the handler's result was sent to the cluster
 	taken   bool   // a handler has attached to the event's tunnel, which completed the delivery
 	refused bool   // the handler's result was refused, so the member asks for redelivery instead
+
+	// These fields belong to conflict.go. The mutex does not guard them.
+	firstBegan time.Time     // when the handler was first called for this attempt
+	pause      time.Duration // how long to wait before the handler is called again; 0 for the first call
 }
 
 func newMember(c *nodes.Cluster, tunnels *tunnelstream.Stream, asked, life context.Context, subscription string, k managers.Consumer) *member {

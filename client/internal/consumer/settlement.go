@@ -172,6 +172,9 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 			// Resend the handler's result later. This includes a full disk, which is not a failure of the handler.
 			m.again = append(m.again, d)
 			continue
+		case m.repeatAfterConflictLocked(d, e):
+			progress = true
+			continue
 		case e.Code == event.CodeAlreadyAcked && d.sends > 1:
 			// The handler's result was sent more than once, so assume that an earlier attempt succeeded.
 		case d.refused:

@@ -41,3 +41,19 @@ func (b *Backoff) Reset() { b.grown = 0 }
 
 // Jitter returns a random time from d/2 to d, so that those who failed together do not try together.
 func Jitter(d time.Duration) time.Duration { return d/2 + rand.N(d/2+1) }
+
+// The bounds for the longest pause after a conflict.
+const (
+	firstConflictPause   = 10 * time.Millisecond
+	longestConflictPause = 4 * time.Second
+)
+
+// AfterConflict returns a random pause for a handler or a step that has lost against other writers since the time
+// elapsed. The pause grows with that time, so slow functions and many writers spread out further than quick or few
+// ones. It returns 0 if the limit has passed. The Python and TypeScript consumers have the same rule.
+func AfterConflict(elapsed, limit time.Duration) time.Duration {
+	if elapsed >= limit {
+		return 0
+	}
+	return 1 + rand.N(min(max(elapsed, firstConflictPause), longestConflictPause, limit-elapsed))
+}

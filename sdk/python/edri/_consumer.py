@@ -11,11 +11,14 @@ from __future__ import annotations
 
 import asyncio
 import math
+import time
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import replace
 
 from ._internal.connection import traces as _traces
 from ._internal.connection.batcher import Batcher
+from ._internal.deliveries.conflicts import pause_after_conflict
 from ._internal.deliveries.effects import Delivery, encode_failure, log_failure
 from ._errors import Error, NoToken
 from ._internal.deliveries.effect_ids import Keys
@@ -122,16 +125,16 @@ class Consumer:
             lease = Lease(held, delivery, self._timeout, self._runner.interruptible)
             if "httpfiles" in event.attributes:
                 delivery._on_progress.append(lease.restart_time)
-            self._leases[asyncio.create_task(self._deliver(lease))] = lease
+            self._leases[asyncio.create_task(self._deliver(lease, message["event"]))] = lease
             self._interval = min(int(message.get("lease", 0)) / 3e9, _RENEW_SECONDS)
         if self._leases and not self._renewer:
             self._renewer = asyncio.create_task(self._renew())
 
-    async def _deliver(self, lease: Lease) -> None:
+    async def _deliver(self, lease: Lease, recorded: Message) -> None:
         task, delivery = asyncio.current_task(), lease.delivery
         assert task
         try:
-            await self._settle(lease, {}, await self._handle(lease, task))
+            await self._attempt(lease, task, recorded)
         except Exception as error:
             log_failure(delivery, error)
             with suppress(Error):  # then the end of the lease counts the attempt
@@ -141,6 +144,26 @@ class Consumer:
         finally:
             del self._leases[task]
             self._changed.set()
+
+    async def _attempt(self, lease: Lease, task: asyncio.Task[None], recorded: Message) -> None:
+        """Calls the handler and commits its effects. It does so again after a conflict on a decider's stream."""
+        began = time.monotonic()
+        while True:
+            effects = await self._handle(lease, task)
+            try:
+                return await self._settle(lease, {}, effects)
+            except Error as error:
+                pause = pause_after_conflict(effects, error, time.monotonic() - began, self._timeout)
+                if pause is None or lease.delivery.lost.is_set():
+                    raise
+            await asyncio.sleep(pause)
+            if self._stopping() or lease.delivery.lost.is_set():
+                request = {"subscription": self._subscription, "giveBack": [lease.held]}
+                with suppress(Error):  # then the end of the lease counts the attempt
+                    await self._transport.call("Subscriptions/Extend", request, Tries(2 * _RENEW_SECONDS))
+                return
+            lease.delivery = replace(lease.delivery, event=decode_recorded(recorded))  # the handler may have changed it
+            lease.restart_time()
 
     async def _handle(self, lease: Lease, task: asyncio.Task[None]) -> list[Message]:
         lease.handling = task

@@ -5,6 +5,7 @@
 
 import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/promises";
 import { Batcher } from "./connection/batcher.js";
+import { pauseAfterConflict } from "./deliveries/conflicts.js";
 import { failure, handle, isDeliberate } from "./deliveries/effects.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { type Slot, Slots, stalled } from "./deliveries/slots.js";
@@ -90,11 +91,15 @@ export class Consumer<T> {
       lost.abort(why);
     });
     try {
-      const effects = await handle(this.subscription, this.handler, delivery, keys, judge).finally(() => {
-        handling = false;
-        slot.returned();
+      await this.#attempt(held, lost.signal, time, async (isRepeat) => {
+        if (isRepeat) delivery.event = decodeRecorded<T>(recorded); // the handler may have changed it
+        handling = true;
+        const effects = await handle(this.subscription, this.handler, delivery, keys, judge).finally(() => {
+          handling = false;
+          slot.returned();
+        });
+        return carryInStarts(effects, traceOf(delivery.event.attributes));
       });
-      await this.#settle(held, carryInStarts(effects, traceOf(delivery.event.attributes)));
     } catch (error) {
       if (!isDeliberate(error)) this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt} failed`, error);
       // If this fails too, the end of the lease counts the attempt.
@@ -102,6 +107,26 @@ export class Consumer<T> {
     } finally {
       stopRenewing();
     }
+  }
+
+  /** Calls the handler and commits its effects. It does so again after a conflict on a decider's stream. */
+  async #attempt(held: Message, lost: AbortSignal, time: { began: number }, call: (isRepeat: boolean) => Promise<Message[]>): Promise<void> {
+    const firstBegan = time.began;
+    for (let isRepeat = false; ; isRepeat = true) {
+      const effects = await call(isRepeat);
+      try {
+        return await this.#settle(held, effects);
+      } catch (error) {
+        const pauseMs = pauseAfterConflict(effects, error, performance.now() - firstBegan, this.timeoutMs);
+        if (pauseMs === undefined || lost.aborted) throw error;
+        time.began = performance.now() + pauseMs;
+        await sleep(pauseMs);
+      }
+      if (lost.aborted || this.#stop.signal.aborted) break;
+    }
+    const request = { subscription: this.subscription, giveBack: [held] };
+    // If this fails, the end of the lease counts the attempt.
+    await this.transport.call("Subscriptions/Extend", request, { tries: new Tries(2 * renewMs) }).catch(() => {});
   }
 
   /** Throws if the cluster refuses the effects. */
