@@ -2,6 +2,8 @@ package decider
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -12,22 +14,20 @@ import (
 type aggregate[S any] struct {
 	Aggregate[S]
 	stream string
-	saved  event.Revision // of the snapshot, or 0
 	ids    commandIDs
 
-	// These writes are decided, and not yet committed.
-	appends []managers.Append
-	keys    []managers.KeyChange
+	key   *snapshotKey   // nil if no snapshot may be stored
+	saved event.Revision // of the snapshot from which the load began, or 0
+	due   *snapshot      // may be stored once an event follows it
+
+	appends []managers.Append // decided, and not yet committed
 }
 
 // prepare loads a stream and decides a command, unless its id has taken effect. pending are the appends that will be
-// committed with the command's events.
-func (d *Decider[S, C, E]) prepare(ctx context.Context, c Reader, pending []managers.Append, stream, id string, command C) (*aggregate[S], error) {
-	stamp, err := identify(id, command)
-	if err != nil {
-		return nil, err
-	}
-	a, err := d.load(ctx, c, stream)
+// committed with the command's events. commits says that the caller commits them, and then stores a due snapshot.
+func (d *Decider[S, C, E]) prepare(ctx context.Context, c Reader, pending []managers.Append, r request[C], commits bool) (*aggregate[S], error) {
+	pending = slices.DeleteFunc(slices.Clone(pending), func(each managers.Append) bool { return each.Stream != r.stream || each.IsDelayed() })
+	a, err := d.load(ctx, c, r.stream, loadOptions{until: decidedAt(pending), savesAny: !commits})
 	if err != nil {
 		return nil, err
 	}
@@ -35,65 +35,87 @@ func (d *Decider[S, C, E]) prepare(ctx context.Context, c Reader, pending []mana
 	if err := d.applyPending(a, pending); err != nil {
 		return nil, err
 	}
-	a.Duplicate, err = a.ids.has(ctx, c, stream, d.typeNames(), stamp)
+	a.Duplicate, err = a.ids.has(ctx, c, r.stream, d.typeNames(), r.id)
 	if err != nil || a.Duplicate {
 		return a, err
 	}
-	var snapshot []byte
-	if d.Snapshots != "" && a.Revision == stored && a.Revision >= a.saved+snapshotEvery {
-		if snapshot, err = d.encodeSnapshot(a); err != nil {
-			return nil, err
-		}
+	if r.expected != nil && *r.expected != a.Revision {
+		return nil, refusal{event.RevisionConflict(r.stream, event.Expected(*r.expected), a.Revision)}
 	}
-	if _, err := d.decide(a, stamp, command); err != nil {
+	if commits {
+		d.takeDueSnapshot(a, stored)
+	}
+	before := imageOf(&a.State)
+	_, events, err := d.decide(a.State, r.command)
+	if err != nil {
 		return nil, err
 	}
-	if snapshot != nil && len(a.appends) > 0 { // the appends' condition protects the snapshot too
-		a.keys = []managers.KeyChange{{Bucket: d.Snapshots, Key: stream, Value: snapshot, ContentType: contentJSON}}
+	if imageOf(&a.State) != before { // only Evolve may change the state that counts
+		again, err := d.load(ctx, c, r.stream, loadOptions{until: stored})
+		if err != nil {
+			return nil, err
+		}
+		if err := d.applyPending(again, pending); err != nil {
+			return nil, err
+		}
+		a.Aggregate = again.Aggregate
 	}
-	return a, nil
+	return a, d.add(a, r, events)
+}
+
+// decidedAt returns the stored revision from which the pending events were decided, or else latest. A further command
+// must see that revision too. If another writer has passed it, the commit fails, and that uses up no attempt.
+func decidedAt(pending []managers.Append) event.Revision {
+	first := slices.IndexFunc(pending, func(each managers.Append) bool { return each.Expected >= 0 })
+	if first < 0 || pending[first].Expected < event.Expected(first) {
+		return latest
+	}
+	if _, isDecided := pending[first].Event.Extensions[event.AttrDecided]; !isDecided {
+		return latest
+	}
+	return event.Revision(pending[first].Expected) - event.Revision(first)
 }
 
 // applyPending applies the events that a handler or a step has already added to the stream.
 func (d *Decider[S, C, E]) applyPending(a *aggregate[S], pending []managers.Append) error {
-	for _, each := range pending {
-		if each.Stream != a.stream || each.IsDelayed() {
-			continue
+	return d.guardInitial(func() error {
+		for _, each := range pending {
+			if each.Expected >= 0 && each.Expected != event.Expected(a.Revision) { // the commit would fail
+				return event.RevisionConflict(a.stream, each.Expected, a.Revision)
+			}
+			if err := d.apply(a, each.Event); err != nil {
+				return err
+			}
+			a.ids.note(event.Recorded{Event: each.Event})
 		}
-		if each.Expected >= 0 && each.Expected != event.Expected(a.Revision) { // the commit would fail
-			return event.RevisionConflict(a.stream, each.Expected, a.Revision)
-		}
-		if err := d.apply(a, each.Event); err != nil {
-			return err
-		}
-		a.ids.note(event.Recorded{Event: each.Event})
-	}
-	return nil
+		return nil
+	})
 }
 
-// decide adds the events of a command to a, and returns them.
-func (d *Decider[S, C, E]) decide(a *aggregate[S], stamp commandID, command C) ([]E, error) {
-	events, err := d.Decide(a.State, command)
-	if err != nil {
-		return nil, refusal{err}
-	}
-	return events, d.add(a, stamp, events)
+// decide returns the events of a command. It encodes all of them at once, because they may refer to parts of the state.
+func (d *Decider[S, C, E]) decide(state S, command C) (decided []E, encoded []event.Event, err error) {
+	err = d.guardInitial(func() (err error) {
+		if decided, err = d.Decide(state, command); err != nil {
+			return refusal{err}
+		}
+		encoded, err = d.encodeAll(decided)
+		return err
+	})
+	return decided, encoded, err
 }
 
 // add applies new events as a later load will see them. So no event is stored that a load would fail on.
-func (d *Decider[S, C, E]) add(a *aggregate[S], stamp commandID, events []E) error {
-	for _, data := range events {
-		e, err := d.encode(data)
-		if err != nil {
-			return err
+func (d *Decider[S, C, E]) add(a *aggregate[S], r request[C], events []event.Event) error {
+	return d.guardInitial(func() error {
+		for _, e := range events {
+			e.Subject, e.Extensions = r.id.ID, maps.Clone(r.attributes)
+			a.appends = append(a.appends, managers.Append{Stream: a.stream, Expected: event.Expected(a.Revision), Event: e})
+			if err := d.apply(a, e); err != nil {
+				return err
+			}
 		}
-		e.Subject, e.Extensions = stamp.ID, stamp.attributes()
-		a.appends = append(a.appends, managers.Append{Stream: a.stream, Expected: event.Expected(a.Revision), Event: e})
-		if err := d.apply(a, e); err != nil {
-			return err
-		}
-	}
-	return nil
+		return nil
+	})
 }
 
 func (a *aggregate[S]) commit(ctx context.Context, c *client.Client, source string) error {
@@ -105,12 +127,11 @@ func (a *aggregate[S]) commit(ctx context.Context, c *client.Client, source stri
 		each.Event.Source = source
 		ops = append(ops, client.AppendOp(each.Stream, each.Expected, each.Event))
 	}
-	for _, k := range a.keys {
-		ops = append(ops, client.PutKeyOp(k.Bucket, k.Key, k.Value, client.PutOptions{ContentType: k.ContentType}))
-	}
 	done, err := c.Commit(ctx, ops...)
-	if err == nil {
-		a.Position = done.Position
+	if err != nil {
+		return err
 	}
-	return err
+	a.Position = done.Position
+	a.saveDueSnapshot(ctx)
+	return nil
 }

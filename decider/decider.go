@@ -19,15 +19,17 @@ const defaultSource = "/edri/client"
 type Decider[S, C, E any] struct {
 	// Events are all event types that a stream may have, each with a Go type of its own. Any other event is an error.
 	Events []schema.Type
-	// Initial returns the state before the first event. Default: the zero S.
+	// Initial returns the state before the first event. Default: the zero S. If it returns a shared map, slice or
+	// pointer, and Evolve or Decide changes that, all calls fail with invalid.
 	Initial func() S
-	// Evolve returns the state after an event.
+	// Evolve returns the state after an event. It may change the state that it gets.
 	Evolve func(state S, e E) S
 	// Decide returns the events of a command, or refuses it with an error. It may be called several times for one
-	// command. It must not change the state, and must depend on nothing but its arguments.
+	// command. It must depend on nothing but its arguments. If it changes the state, the change is discarded, which
+	// costs a second load.
 	Decide func(state S, command C) ([]E, error)
-	// Snapshots names an existing bucket in which the state of each stream is saved every 100 events, as JSON.
-	// Name a new bucket whenever you change Evolve. Default: no snapshots.
+	// Snapshots names the bucket in which the state of each stream is saved every 100 events, as JSON. A missing bucket
+	// is created. Each build of the program computes its own snapshots. Default: no snapshots.
 	Snapshots string
 	// Source is the source of the events. Default: that of the handler or step, and "/edri/client" in Execute.
 	Source string
@@ -48,7 +50,7 @@ type Aggregate[S any] struct {
 // Load returns an aggregate with all events that were acknowledged before the call. It fails with compacted if an
 // event that it needs was deleted.
 func (d *Decider[S, C, E]) Load(ctx context.Context, c Reader, stream string) (Aggregate[S], error) {
-	a, err := d.load(ctx, c, stream)
+	a, err := d.load(ctx, c, stream, loadOptions{until: latest})
 	if err != nil {
 		return Aggregate[S]{}, err
 	}
@@ -60,10 +62,14 @@ func (d *Decider[S, C, E]) Load(ctx context.Context, c Reader, stream string) (A
 //
 // A command with an id takes effect once in its stream, so you may repeat the call after any error. The same id with
 // another command fails with id_conflict. An id that has led to no events is not stored. Pass "" for no id.
-func (d *Decider[S, C, E]) Execute(ctx context.Context, c *client.Client, stream, id string, command C) (Aggregate[S], error) {
+func (d *Decider[S, C, E]) Execute(ctx context.Context, c *client.Client, stream, id string, command C, options ...Options) (Aggregate[S], error) {
+	r, err := newRequest(stream, id, command, options)
+	if err != nil {
+		return Aggregate[S]{}, err
+	}
 	pauses := timing.Backoff{First: 2 * time.Millisecond, Max: 250 * time.Millisecond}
 	for {
-		a, err := d.prepare(ctx, c, nil, stream, id, command)
+		a, err := d.prepare(ctx, c, nil, r, true)
 		if err == nil {
 			err = a.commit(ctx, c, cmp.Or(d.Source, defaultSource))
 		}
@@ -77,19 +83,25 @@ func (d *Decider[S, C, E]) Execute(ctx context.Context, c *client.Client, stream
 }
 
 // Prepare is Execute for a handler or a step. It adds the events to the effects, which edri commits with the
-// acknowledgement or the result. A conflict then fails the attempt. The state includes the stream's events that are
-// already in the effects. No other goroutine may use the effects meanwhile.
-func (d *Decider[S, C, E]) Prepare(ctx context.Context, c Reader, effects *managers.Effects, stream, id string, command C) (Aggregate[S], error) {
-	a, err := d.prepare(ctx, c, effects.Appends, stream, id, command)
+// acknowledgement or the result. The state includes the stream's events that are already in the effects. No other
+// goroutine may use the effects meanwhile.
+//
+// After a conflict with another writer, edri calls the handler or the step again with the same effect id, until its
+// timeout. That uses up no attempt. An at-most-once step fails instead, so call Execute there.
+func (d *Decider[S, C, E]) Prepare(ctx context.Context, c Reader, effects *managers.Effects, stream, id string, command C, options ...Options) (Aggregate[S], error) {
+	r, err := newRequest(stream, id, command, options)
+	if err != nil {
+		return Aggregate[S]{}, err
+	}
+	a, err := d.prepare(ctx, c, effects.Appends, r, false)
 	if err != nil {
 		return Aggregate[S]{}, unwrapRefusal(err)
 	}
 	effects.Appends = append(effects.Appends, a.appends...)
-	effects.Keys = append(effects.Keys, a.keys...)
 	return a.Aggregate, nil
 }
 
-// refusal marks an error of Decide, so that no code in it is taken for a conflict.
+// refusal marks the refusal of a command, so that no code in it is taken for a conflict.
 type refusal struct{ err error }
 
 func (r refusal) Error() string { return r.err.Error() }
@@ -103,9 +115,14 @@ func unwrapRefusal(err error) error {
 
 // isOutdated reports whether another writer or a restore has changed the stream since it was loaded.
 func isOutdated(err error) bool {
-	e := event.AsError(err)
-	if len(e.Violations) > 0 {
-		e = e.Violations[0].Err
+	code := causeOf(err)
+	return code == event.CodeRevisionConflict || code == event.CodeEpochChanged
+}
+
+// causeOf returns the code of an error, or that of its first failed operation.
+func causeOf(err error) event.Code {
+	if e := event.AsError(err); e != nil && len(e.Violations) > 0 {
+		return e.Violations[0].Err.Code
 	}
-	return e.Code == event.CodeRevisionConflict || e.Code == event.CodeEpochChanged
+	return event.CodeOf(err)
 }

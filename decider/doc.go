@@ -10,18 +10,22 @@
 //
 // # Stored form
 //
-// The Python and TypeScript SDKs use the same form. The events of a command with an id have three attributes:
+// The Python and TypeScript SDKs use the same form. Each event has the attribute edridecided, by which a worker knows
+// a decider's conflict from others. The events of a command with an id have three more attributes:
 //
 //	commandid      the id
 //	commanddigest  the digest of [NAME, JSON]
 //	subject        the id again, because the node has an index of subjects
 //
-// NAME is the name of the command's type. A snapshot is a key that is named after its stream. It is written in the
-// commit of a command, and has the state before that command. So the stream always has an event after its snapshot.
+// NAME is the name of the command's type. A stream's snapshots are in a key that is named after the stream. A snapshot
+// is stored only when an event follows it, in a commit of its own.
 //
-//	{"shape": digest of the initial state, "revision": 100, "position": 4711, "state": ...,
-//	 "ids": [{"id": ..., "digest": ..., "position": ...}, ...], "olderIds": position, or 0}
+//	{"code": digest of the code, "shape": digest of the initial state, "revision": 100, "position": 4711, "state": ...,
+//	 "shared": ..., "ids": [{"id": ..., "digest": ..., "position": ...}, ...], "olderIds": position, or 0,
+//	 "others": [older snapshots of other code, the newest first]}
 //
 // The list has the 1,000 most recent ids, the oldest first. olderIds is the position of the first id that has left it.
+// shared lists the places of the state that hold one object. Each language has its own form of code and shared.
+// Snapshots of release 0.7.0 lack code, shared and others, and that release ignores them.
 // A digest is the first 16 hexadecimal digits of the digest that a step named "decider" has for this JSON.
 package decider

@@ -43,6 +43,17 @@ func (d *Decider[S, C, E]) typeNames() (names []string) {
 	return names
 }
 
+func (d *Decider[S, C, E]) encodeAll(events []E) ([]event.Event, error) {
+	encoded := make([]event.Event, len(events))
+	for i, data := range events {
+		var err error
+		if encoded[i], err = d.encode(data); err != nil {
+			return nil, err
+		}
+	}
+	return encoded, nil
+}
+
 func (d *Decider[S, C, E]) encode(data E) (event.Event, error) {
 	for _, t := range d.Events {
 		if each := t.Describe(); each.Data == reflect.TypeOf(data) {

@@ -2,22 +2,32 @@ package decider
 
 import (
 	"context"
+	"math"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 )
 
-// load reads the snapshot of a stream, and the events after it.
-func (d *Decider[S, C, E]) load(ctx context.Context, r Reader, stream string) (*aggregate[S], error) {
+// latest stands for a stream's last revision.
+const latest = event.Revision(math.MaxUint64)
+
+type loadOptions struct {
+	until event.Revision // the last revision to apply, or latest
+	// savesAny makes the load store any snapshot that is due. Otherwise it stores only a rebuilt one.
+	savesAny bool
+}
+
+// load reads a snapshot of a stream, and the events after it.
+func (d *Decider[S, C, E]) load(ctx context.Context, r Reader, stream string, o loadOptions) (*aggregate[S], error) {
 	a, err := d.newAggregate(stream)
 	if err != nil {
 		return nil, err
 	}
 	c, isCluster := r.(cluster)
 	if !isCluster {
-		return a, d.read(ctx, r, a, client.Query{Stream: stream, Consistency: client.Linearizable})
+		return a, d.read(ctx, r, a, client.Query{Stream: stream, Consistency: client.Linearizable}, o.until, 0)
 	}
-	saved, epoch, err := d.readSnapshot(ctx, c, stream)
+	key, err := readSnapshotKey(ctx, c, d.Snapshots, stream)
 	if err != nil {
 		return nil, err
 	}
@@ -26,43 +36,73 @@ func (d *Decider[S, C, E]) load(ctx context.Context, r Reader, stream string) (*
 	if err != nil && event.CodeOf(err) != event.CodeNotFound { // the read tells a new stream from a hidden one
 		return nil, err
 	}
-	d.restore(a, saved, head.Revision)
-
-	q := client.Query{Stream: stream, Epoch: epoch, Consistency: client.Linearizable}
-	if a.saved > 0 {
-		q.From = a.Position + 1
+	for _, start := range d.starts(key) {
+		next := &aggregate[S]{Aggregate: Aggregate[S]{State: d.initial()}, stream: stream}
+		if start != nil && (start.Revision >= head.Revision || start.Revision > o.until || !d.restore(next, start)) {
+			continue
+		}
+		a = next
+		if key.isUsable && o.until == latest {
+			a.key = key
+		}
+		var saveBefore event.Revision
+		if o.savesAny || start == nil && len(key.snapshots) > 0 {
+			saveBefore = head.Revision
+		}
+		err = d.catchUp(ctx, c, a, key.epoch, o.until, saveBefore)
+		if err == nil && a.Revision < min(head.Revision, o.until) {
+			err = a.missingEvent()
+		}
+		if event.CodeOf(err) != event.CodeCompacted {
+			break
+		}
 	}
-	err = d.read(ctx, c, a, q)
-	if event.CodeOf(err) == event.CodeCompacted && q.From > 0 { // retention may have passed the snapshot, and yet spared the later events
-		q.From = 0
-		err = d.read(ctx, c, a, q)
-	}
-	if err == nil && a.Revision < head.Revision {
-		err = a.missingEvent()
+	if err == nil {
+		a.saveDueSnapshot(ctx)
 	}
 	return a, err
 }
 
-// read applies the events that follow a's revision. It fails with compacted at a gap.
-func (d *Decider[S, C, E]) read(ctx context.Context, c Reader, a *aggregate[S], q client.Query) error {
-	ignore := func(string) {} // the revisions show whether an event is missing
-	for e, err := range readEvents(ctx, c, q, ignore) {
-		if err != nil {
-			return err
-		}
-		if e.Revision > a.Revision+1 {
-			return a.missingEvent()
-		}
-		if e.Revision <= a.Revision {
-			continue
-		}
-		if err := d.apply(a, e.Event); err != nil {
-			return err
-		}
-		a.Position = e.Position
-		a.ids.note(e)
+// catchUp reads the events of an epoch that follow a's snapshot.
+func (d *Decider[S, C, E]) catchUp(ctx context.Context, c Reader, a *aggregate[S], epoch event.Epoch, until, saveBefore event.Revision) error {
+	q := client.Query{Stream: a.stream, Epoch: epoch, Consistency: client.Linearizable}
+	if a.saved > 0 {
+		q.From = a.Position + 1
 	}
-	return nil
+	err := d.read(ctx, c, a, q, until, saveBefore)
+	if event.CodeOf(err) == event.CodeCompacted && q.From > 0 { // retention may have passed the snapshot, and yet spared the later events
+		q.From = 0
+		err = d.read(ctx, c, a, q, until, saveBefore)
+	}
+	return err
+}
+
+// read applies the events that follow a's revision. It fails with compacted at a gap. It takes a due snapshot before
+// the event with the revision saveBefore.
+func (d *Decider[S, C, E]) read(ctx context.Context, c Reader, a *aggregate[S], q client.Query, until, saveBefore event.Revision) error {
+	ignore := func(string) {} // the revisions show whether an event is missing
+	return d.guardInitial(func() error {
+		for e, err := range readEvents(ctx, c, q, ignore) {
+			switch {
+			case a.Revision >= until:
+				return nil
+			case err != nil:
+				return err
+			case e.Revision > a.Revision+1:
+				return a.missingEvent()
+			case e.Revision <= a.Revision:
+				continue
+			case e.Revision == saveBefore:
+				d.takeDueSnapshot(a, saveBefore)
+			}
+			if err := d.apply(a, e.Event); err != nil {
+				return err
+			}
+			a.Position = e.Position
+			a.ids.note(e)
+		}
+		return nil
+	})
 }
 
 func (a *aggregate[S]) missingEvent() error {

@@ -9,7 +9,7 @@ import (
 )
 
 // Reader is a [*client.Client] in a program, and the Cluster of package workflowstest in a test of a step.
-// Only a client reads snapshots, and notices that the last events of a stream were deleted.
+// Only a client uses snapshots, and notices that the last events of a stream were deleted.
 type Reader interface {
 	Read(context.Context, client.Query) iter.Seq2[event.Recorded, error]
 }
@@ -20,6 +20,8 @@ type cluster interface {
 	OpenRead(context.Context, client.Query) *client.Reader
 	Stream(context.Context, string, client.ReadOptions) (client.Stream, error)
 	Bucket(string) *client.Bucket
+	CreateBucket(context.Context, string, client.BucketConfig) (client.BucketInfo, error)
+	Commit(context.Context, ...client.Op) (client.Result, error)
 	Epoch(context.Context) (event.Epoch, error)
 }
 

@@ -15,16 +15,32 @@ func (d *Decider[S, C, E]) Given(events ...E) Scenario[S, C, E] { return Scenari
 // be stored.
 func (s Scenario[S, C, E]) When(command C) ([]E, error) {
 	d := s.decider
-	a, err := d.newAggregate("test")
+	a, err := s.load()
 	if err != nil {
 		return nil, err
 	}
-	if err := d.add(a, commandID{}, s.past); err != nil {
+	decided, events, err := d.decide(a.State, command)
+	if err != nil {
+		return nil, unwrapRefusal(err)
+	}
+	if a, err = s.load(); err != nil { // Decide may have changed the first state, and its events may refer to it
 		return nil, err
 	}
-	events, err := d.decide(a, commandID{}, command)
+	err = d.add(a, request[C]{}, events)
 	if err == nil && d.Snapshots != "" {
 		_, err = d.encodeSnapshot(a)
 	}
-	return events, unwrapRefusal(err)
+	return decided, err
+}
+
+func (s Scenario[S, C, E]) load() (*aggregate[S], error) {
+	a, err := s.decider.newAggregate("test")
+	if err != nil {
+		return nil, err
+	}
+	past, err := s.decider.encodeAll(s.past)
+	if err != nil {
+		return nil, err
+	}
+	return a, s.decider.add(a, request[C]{}, past)
 }

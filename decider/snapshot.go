@@ -4,65 +4,84 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 )
 
-// snapshotEvery is the number of events after which a command saves a new snapshot.
+// snapshotEvery is the number of events after which a new snapshot is due.
 const snapshotEvery = 100
 
 // snapshot is the value of a stream's key. The package's comment explains it.
 type snapshot struct {
+	Code     string          `json:"code,omitempty"`
 	Shape    string          `json:"shape"`
 	Revision event.Revision  `json:"revision"`
 	Position event.Position  `json:"position"`
 	State    json.RawMessage `json:"state"`
+	Shared   json.RawMessage `json:"shared,omitempty"`
+	Others   []*snapshot     `json:"others,omitempty"`
 	commandIDs
 }
 
-// readSnapshot returns a zero snapshot if there is none. Only the events of the returned epoch may be added to it.
-func (d *Decider[S, C, E]) readSnapshot(ctx context.Context, c cluster, stream string) (s snapshot, epoch event.Epoch, err error) {
-	if d.Snapshots == "" {
-		return s, epoch, nil
+// starts returns the snapshots from which a load may begin, the best first. nil stands for the initial state.
+// So a snapshot of other code is used only if events before it were deleted.
+func (d *Decider[S, C, E]) starts(key *snapshotKey) []*snapshot {
+	var own, others []*snapshot
+	for _, s := range key.snapshots {
+		if s.Code == d.code() {
+			own = append(own, s)
+		} else {
+			others = append(others, s)
+		}
 	}
-	if epoch, err = c.Epoch(ctx); err != nil {
-		return s, epoch, err
-	}
-	key, err := c.Bucket(d.Snapshots).Get(ctx, stream, client.KeyReadOptions{})
-	if err != nil && event.CodeOf(err) != event.CodeNotFound {
-		return s, epoch, err
-	}
-	if json.Unmarshal(key.Value, &s) != nil {
-		return snapshot{}, epoch, nil
-	}
-	return s, epoch, nil
+	return append(append(own, nil), others...)
 }
 
-// restore sets a to a snapshot, unless that belongs to another history or has another shape of state.
-// last is the stream's revision.
-func (d *Decider[S, C, E]) restore(a *aggregate[S], s snapshot, last event.Revision) {
-	if s.Revision == 0 || s.Revision >= last || s.Shape != d.shape() {
-		return
-	}
+// restore sets a to a snapshot. It returns false if the snapshot has another shape of state.
+func (d *Decider[S, C, E]) restore(a *aggregate[S], s *snapshot) bool {
 	var state S
-	if json.Unmarshal(s.State, &state) != nil {
-		return
+	if s.Shape != d.shape() || json.Unmarshal(s.State, &state) != nil {
+		return false
 	}
 	// The initial state does not show all fields, such as those of a list's items.
 	if again, err := json.Marshal(&state); err != nil || digestOf(again) != digestOf(s.State) {
-		return
+		return false
+	}
+	if s.Code == d.code() && !shareAgain(&state, s.Shared) {
+		return false
 	}
 	a.Aggregate = Aggregate[S]{State: state, Revision: s.Revision, Position: s.Position}
 	a.saved, a.ids = s.Revision, s.commandIDs
+	return true
 }
 
-func (d *Decider[S, C, E]) encodeSnapshot(a *aggregate[S]) ([]byte, error) {
+// takeDueSnapshot keeps a's state for saveDueSnapshot, if a stream with this last revision needs a new snapshot.
+func (d *Decider[S, C, E]) takeDueSnapshot(a *aggregate[S], last event.Revision) {
+	if a.key == nil || last < a.saved+snapshotEvery {
+		return
+	}
+	var err error
+	if a.due, err = d.encodeSnapshot(a); err != nil {
+		a.key.warn(err)
+	}
+}
+
+func (a *aggregate[S]) saveDueSnapshot(ctx context.Context) {
+	if a.due != nil {
+		a.key.save(ctx, *a.due)
+		a.due = nil
+	}
+}
+
+func (d *Decider[S, C, E]) encodeSnapshot(a *aggregate[S]) (*snapshot, error) {
 	state, err := marshal("the state for a snapshot", &a.State, lossless.SameType)
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(snapshot{d.shape(), a.Revision, a.Position, state, a.ids.trimmed()})
+	return &snapshot{
+		Code: d.code(), Shape: d.shape(), Revision: a.Revision, Position: a.Position,
+		State: state, Shared: findShared(&a.State), commandIDs: a.ids.trimmed(),
+	}, nil
 }
 
 func (d *Decider[S, C, E]) shape() string {

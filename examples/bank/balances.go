@@ -10,12 +10,10 @@ import (
 	"github.com/edri-io/edri/schema"
 )
 
-// define makes the buckets, and the subscription of a list of balances, unless they are there.
+// define makes the bucket, and the subscription of a list of balances, unless they are there.
 func define(ctx context.Context, c *client.Client, name string) error {
-	for _, bucket := range []string{accounts.Snapshots, name} {
-		if _, err := c.EnsureBucket(ctx, bucket, client.BucketConfig{}); err != nil {
-			return err
-		}
+	if _, err := c.EnsureBucket(ctx, name, client.BucketConfig{}); err != nil {
+		return err
 	}
 	return c.Subscribe(ctx, event.Subscription{
 		Name: name, StreamPrefix: "account/", OrderingKey: event.OrderByStream, OnDead: event.OnDeadHold,

@@ -36,9 +36,6 @@ func open(t *testing.T) *opened {
 	t.Cleanup(func() { _ = c.Close() })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
-	if _, err := c.EnsureBucket(ctx, accounts.Snapshots, client.BucketConfig{}); err != nil {
-		t.Fatal(err)
-	}
 	return &opened{t, c, ctx}
 }
 

@@ -46,6 +46,7 @@ var (
 	ScheduleEnded           = Warning{Code: "schedule-ended"}
 	ScheduleLimitRestarts   = Warning{Code: "schedule-limit-restarts", Text: "the new limit does not count the fires so far"}
 	SignalLostInRace        = Warning{Code: "signal-lost-in-race"}
+	SnapshotSkipped         = Warning{Code: "snapshot-skipped"}
 	SpaceInType             = Warning{Code: "space-in-type"}
 	SQLDroppedFraction      = Warning{Code: "sql-dropped-fraction"}
 	SQLHiddenAlias          = Warning{Code: "sql-hidden-alias"}

@@ -1,20 +1,24 @@
 // Keeps an aggregate as a stream of events. The comment of Go's package decider has the stored form.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type AggregateEvent, type DeciderOptions, Loaded } from "./aggregate.js";
-import { type CommandAttributes, identify } from "./command-ids.js";
+import { type AggregateEvent, type DeciderOptions, type Definition, Loaded } from "./aggregate.js";
+import { codeDigest } from "./code-digest.js";
+import { type CommandOptions, newRequest, prepare, type Request } from "./commands.js";
 import { load } from "./load.js";
+import { InitialGuard } from "./mutation.js";
+import { causeOf } from "./snapshot-key.js";
 import type { Client } from "../client.js";
 import { nameOf } from "../operations/event-types.js";
-import { EdriError, hasCode } from "../errors.js";
+import { hasCode } from "../errors.js";
 import { settingsOf } from "../connection/client-settings.js";
 import * as rules from "../checks/options.js";
-import { callback, checked, condition, listOf, nonEmpty, optional, shape, text } from "../checks/rules.js";
+import { callback, checked, listOf, optional, shape, text } from "../checks/rules.js";
 import { Tries } from "../connection/tries.js";
 import type { Effect, Op } from "../types.js";
 import type { Write } from "../workflows/definitions.js";
 
-const snapshotEvery = 100;
+export type { CommandOptions };
+
 const maxPauseMs = 250;
 
 // The last call of prepare for each array of effects.
@@ -32,14 +36,6 @@ export interface Aggregate<State> {
   duplicate: boolean;
 }
 
-export interface CommandOptions {
-  /**
-   * A command with an id takes effect once in its stream, so you may repeat the call after any error.
-   * The same id with another command fails with "id_conflict". An id that has led to no events is not stored.
-   */
-  id?: string;
-}
-
 /** The rules of one kind of aggregate, such as a bank account. */
 export interface Decider<State, Command, Event> {
   /** Returns an aggregate with all acknowledged events. Fails with "compacted" if an event that it needs was deleted. */
@@ -51,7 +47,9 @@ export interface Decider<State, Command, Event> {
   readonly execute: (client: Client, stream: string, command: Command, options?: CommandOptions) => Promise<Aggregate<State>>;
   /**
    * Decides like execute, but only adds the writes to effects. A handler returns that array, and a step commits it.
-   * A conflict then fails the attempt. The state includes the stream's events that are already in the array.
+   * The state includes the stream's events that are already in the array. After a conflict with another writer, edri calls
+   * the handler or the step again with the same effect id, until its timeout. That uses up no attempt.
+   * An at-most-once step fails instead, so call execute there.
    */
   readonly prepare: (
     client: Client,
@@ -74,28 +72,33 @@ export function decider<State, Command extends { type: string }, Event extends A
   if (new Set(options.events.map(nameOf)).size < options.events.length)
     throw new TypeError("two events of a decider have the same type: pass each type once");
 
-  const loadStream = (client: Client, stream: string) => load(client, new Loaded(options, checked(text, stream, "stream of a decider")));
-
-  const prepare: Decider<State, Command, Event>["prepare"] = async (client, effects, stream, command, more = {}) => {
-    const { id } = checked(shape<CommandOptions>({ id: condition(nonEmpty(text)) }), more, "options of a command", settingsOf(client).judge);
-    const attributes = identify(id, command);
-    return decide(client, effects, await loadStream(client, stream), command, attributes);
-  };
+  const code = options.snapshots ? codeDigest([options.initial, options.evolve, ...options.events.map(nameOf)].map(String)) : "";
+  const definition = { ...options, code, guard: new InitialGuard(options.initial) };
 
   return {
-    prepare: (client, effects, ...rest) => inTurn(effects, () => prepare(client, effects, ...rest)),
-    load: async (client, stream) => (await loadStream(client, stream)).result(),
-    execute: (client, ...rest) => execute(client, (effects) => prepare(client, effects, ...rest)),
-    given: (...past) => ({
-      async when(command) {
-        const aggregate = new Loaded(options, "test");
-        await aggregate.add(past, {});
-        const events = await aggregate.decide(command, {});
-        if (options.snapshots) aggregate.snapshot();
-        return events;
-      },
-    }),
+    load: async (client, stream) => (await load(client, definition, checked(text, stream, "stream of a decider"))).result(),
+    execute: async (client, ...rest) => execute(client, definition, newRequest(client, ...rest)),
+    prepare: (client, effects, ...rest) =>
+      inTurn(effects, async () => (await prepare(client, definition, effects, newRequest(client, ...rest), false)).result()),
+    given: (...past) => ({ when: (command) => tryOut(definition, past, command) }),
   };
+}
+
+async function tryOut<State, Command, Event extends AggregateEvent>(
+  definition: Definition<State, Command, Event>,
+  past: readonly Event[],
+  command: Command,
+): Promise<Event[]> {
+  const loadPast = async () => {
+    const aggregate = new Loaded(definition, "test");
+    await aggregate.add(past, {});
+    return aggregate;
+  };
+  const events = await (await loadPast()).decide(command);
+  const aggregate = await loadPast(); // decide may have changed the first state, and its events may refer to it
+  await aggregate.add(events, {});
+  if (definition.snapshots) aggregate.snapshot();
+  return events;
 }
 
 /** Runs the calls for one array of effects one at a time, so that each sees the events of the calls before it. */
@@ -106,36 +109,25 @@ async function inTurn<T>(effects: unknown, call: () => Promise<T>): Promise<T> {
   return turn;
 }
 
-/** Adds the writes of a command to the effects, unless its id has taken effect. */
-async function decide<State, Command, Event extends AggregateEvent>(
+async function execute<State, Command, Event extends AggregateEvent>(
   client: Client,
-  effects: (Effect | Write)[],
-  aggregate: Loaded<State, Command, Event>,
-  command: Command,
-  attributes: CommandAttributes,
+  definition: Definition<State, Command, Event>,
+  request: Request<Command>,
 ): Promise<Aggregate<State>> {
-  const { stream, options, revision: stored } = aggregate;
-  await aggregate.applyPending(effects);
-  if (await aggregate.ids.has(client, stream, options.events, attributes)) return { ...aggregate.result(), duplicate: true };
-  const isDue = options.snapshots && aggregate.revision === stored && stored >= aggregate.saved + snapshotEvery;
-  const snapshot = isDue ? aggregate.snapshot() : undefined;
-  const events = await aggregate.decide(command, attributes);
-  effects.push(...aggregate.effects);
-  // The appends' condition protects the snapshot too.
-  if (snapshot && events.length) effects.push({ op: "put", bucket: options.snapshots, key: stream, value: snapshot });
-  return aggregate.result();
-}
-
-async function execute<State>(client: Client, prepare: (effects: Op[]) => Promise<Aggregate<State>>): Promise<Aggregate<State>> {
   const tries = new Tries(settingsOf(client).transport.timeoutMs);
   for (let pauseMs = 2; ; pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
+    const effects: Op[] = [];
     try {
-      const effects: Op[] = [];
-      const aggregate = await prepare(effects);
-      return effects.length ? { ...aggregate, position: await client.commit(effects) } : aggregate;
+      const aggregate = await prepare(client, definition, effects, request, true);
+      if (effects.length) {
+        aggregate.position = await client.commit(effects);
+        await aggregate.saveDueSnapshot();
+      }
+      return aggregate.result();
     } catch (error) {
-      const first = (error instanceof EdriError && error.violations.get(0)) || error;
-      if (!hasCode(first, "revision_conflict", "epoch_changed") || tries.leftMs === 0) throw error;
+      const cause = causeOf(error);
+      const isOutdated = hasCode(cause, "epoch_changed") || (effects.length > 0 && hasCode(cause, "revision_conflict"));
+      if (!isOutdated || tries.leftMs === 0) throw error;
     }
     await sleep((pauseMs * (1 + Math.random())) / 2);
   }

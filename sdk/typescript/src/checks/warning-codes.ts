@@ -28,6 +28,7 @@ export type WarningCode =
   | "schedule-not-fired"
   | "schema-mismatch"
   | "side-effect-in-workflow"
+  | "snapshot-skipped"
   | "step-does-not-stop"
   | "step-result-after-shutdown"
   | "step-succeeded-late"

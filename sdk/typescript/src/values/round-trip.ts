@@ -37,12 +37,18 @@ const vanishes: Fault = (value) => {
 /** The value's class has private fields, or none of its data is public. */
 const hidesFields: Fault = (value) => {
   if (typeof value !== "object" || hasToJSON(value) || !hasMethods(value)) return "";
-  for (let type = value.constructor; typeof type === "function"; type = Object.getPrototypeOf(type)) {
-    if (usesPrivateField.test(Function.prototype.toString.call(type)))
-      return `a ${value.constructor.name} is stored without its private fields: give it a method toJSON, or send a plain value`;
-  }
+  if (hasPrivateFields(value))
+    return `a ${value.constructor.name} is stored without its private fields: give it a method toJSON, or send a plain value`;
   return vanishes(value);
 };
+
+/** Reports whether the code of the value's class, or of a base class, uses private fields. */
+export function hasPrivateFields(value: object): boolean {
+  for (let type = value.constructor; typeof type === "function" && type !== Object; type = Object.getPrototypeOf(type)) {
+    if (usesPrivateField.test(Function.prototype.toString.call(type))) return true;
+  }
+  return false;
+}
 
 /** Returns the first fault with its path, or "". toJSON refuses what JSON cannot hold. */
 function find(fault: Fault, value: unknown, parents: object[] = []): string {

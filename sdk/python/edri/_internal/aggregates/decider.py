@@ -3,26 +3,25 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from typing import Any, Generic, TypeVar, overload
 
 from ..._async_client import AsyncClient, Calls
 from ..._client import Client
 from ..._errors import Error
-from ..._ops import Put
 from ..._transport import Tries
+from ..._values import Attribute
 from ..checks.options import checked
 from ..connection.io import finish
 from .aggregate import Aggregate, Rules
-from .command_ids import identify
+from .commands import Request, prepare
 from .load import load
+from .snapshot_key import cause_of
 
 S = TypeVar("S")
 In = TypeVar("In")
 E = TypeVar("E")
-T = TypeVar("T")
 
-_SNAPSHOT_EVERY = 100
 _MAX_PAUSE_SECONDS = 0.25
 
 
@@ -30,13 +29,15 @@ _MAX_PAUSE_SECONDS = 0.25
 class Decider(Generic[S, In, E]):
     """The rules of one kind of aggregate, such as a bank account. Threads and tasks may share it.
 
-    initial:   returns the state before the first event.
-    evolve:    returns the state after an event.
+    initial:   returns the state before the first event. If it returns a shared value, and evolve or decide changes
+               that, all calls raise TypeError.
+    evolve:    returns the state after an event. It may change the state that it gets.
     decide:    returns the events of a command, or raises to refuse it. It may be called several times for one command.
-               It must not change the state, and must depend on nothing but its arguments.
+               It must depend on nothing but its arguments. If it changes the state, the change is discarded, which
+               costs a second load.
     events:    the classes of all events that a stream may have. Any other event is an error.
-    snapshots: an existing bucket in which the state of each stream is saved every 100 events.
-               Name a new bucket whenever you change evolve.
+    snapshots: the bucket in which the state of each stream is saved every 100 events. A missing bucket is created.
+               If evolve or the code that it names changes, the state is computed again from the events.
 
     The methods take a Client or an AsyncClient. With an AsyncClient, await their result.
     """
@@ -64,74 +65,127 @@ class Decider(Generic[S, In, E]):
         return _run(client, lambda calls: load(self._rules, calls, stream))
 
     @overload
-    def execute(self, client: Client, stream: str, command: In, *, id: str = "") -> Aggregate[S]: ...
+    def execute(
+        self,
+        client: Client,
+        stream: str,
+        command: In,
+        *,
+        id: str = "",
+        attributes: Mapping[str, Attribute] | None = None,
+        correlation: str = "",
+        expected: int | None = None,
+    ) -> Aggregate[S]: ...
     @overload
     def execute(
-        self, client: AsyncClient, stream: str, command: In, *, id: str = ""
+        self,
+        client: AsyncClient,
+        stream: str,
+        command: In,
+        *,
+        id: str = "",
+        attributes: Mapping[str, Attribute] | None = None,
+        correlation: str = "",
+        expected: int | None = None,
     ) -> Coroutine[Any, Any, Aggregate[S]]: ...
-    def execute(self, client: Any, stream: str, command: In, *, id: str = "") -> Any:
+    def execute(
+        self,
+        client: Any,
+        stream: str,
+        command: In,
+        *,
+        id: str = "",
+        attributes: Mapping[str, Attribute] | None = None,
+        correlation: str = "",
+        expected: int | None = None,
+    ) -> Any:
         """Decides a command, and appends all its events or none.
 
         After a conflict with another writer it starts again, until the client's timeout.
 
         id: A command with an id takes effect once in its stream, so you may repeat the call after any error.
             The same id with another command raises Error "id_conflict". An id that has led to no events is not stored.
+        attributes: These are added to each event of the command. They are not part of the comparison of a repeated id.
+        correlation: The correlation id of the events. The default is that of the handler or step, and none in execute.
+        expected: The revision that the caller has seen, or 0 for a new aggregate. At any other revision the command
+            raises Error "revision_conflict", unless its id has taken effect.
         """
-        return _run(client, lambda calls: self._execute(calls, stream, command, id))
+        return _run(client, lambda calls: self._execute(calls, Request(stream, command, id, attributes, correlation, expected)))
 
-    @overload
-    def prepare(self, client: Client, effects: list[Any], stream: str, command: In, *, id: str = "") -> Aggregate[S]: ...
     @overload
     def prepare(
-        self, client: AsyncClient, effects: list[Any], stream: str, command: In, *, id: str = ""
+        self,
+        client: Client,
+        effects: list[Any],
+        stream: str,
+        command: In,
+        *,
+        id: str = "",
+        attributes: Mapping[str, Attribute] | None = None,
+        correlation: str = "",
+        expected: int | None = None,
+    ) -> Aggregate[S]: ...
+    @overload
+    def prepare(
+        self,
+        client: AsyncClient,
+        effects: list[Any],
+        stream: str,
+        command: In,
+        *,
+        id: str = "",
+        attributes: Mapping[str, Attribute] | None = None,
+        correlation: str = "",
+        expected: int | None = None,
     ) -> Coroutine[Any, Any, Aggregate[S]]: ...
-    def prepare(self, client: Any, effects: Any, stream: str, command: In, *, id: str = "") -> Any:
+    def prepare(
+        self,
+        client: Any,
+        effects: Any,
+        stream: str,
+        command: In,
+        *,
+        id: str = "",
+        attributes: Mapping[str, Attribute] | None = None,
+        correlation: str = "",
+        expected: int | None = None,
+    ) -> Any:
         """Decides like execute, but only adds the writes to effects. A handler returns that list, and a step commits it.
 
-        A conflict then fails the attempt. The state includes the stream's events that are already in the list.
+        The state includes the stream's events that are already in the list. After a conflict with another writer, edri
+        calls the handler or the step again with the same effect id, until its timeout. That uses up no attempt.
+        An at-most-once step fails instead, so call execute there.
 
         See Decider.execute for the options.
         """
         if not isinstance(effects, list):
             raise TypeError(f"effects of prepare is {effects!r:.80}: pass the list that your handler returns")
-        return _run(client, lambda calls: self._prepare(calls, effects, stream, command, id))
+
+        def call(calls: Calls) -> Awaitable[Aggregate[S]]:
+            return prepare(self._rules, calls, effects, Request(stream, command, id, attributes, correlation, expected), commits=False)
+
+        return _run(client, call)
 
     def given(self, *events: Any) -> Scenario[In, E]:
         """Begins a test that needs no node: accounts.given(Deposited(5000)).when(Withdraw(2000)) returns the events."""
         return Scenario(self._rules, events)
 
-    async def _execute(self, calls: Calls, stream: str, command: In, id: str) -> Aggregate[S]:
+    async def _execute(self, calls: Calls, request: Request) -> Aggregate[S]:
         tries, pause = Tries(calls._transport.timeout), 0.002
         while True:
+            effects: list[Any] = []
             try:
-                effects: list[Any] = []
-                aggregate = await self._prepare(calls, effects, stream, command, id)
+                aggregate = await prepare(self._rules, calls, effects, request, commits=True)
                 if effects:
                     aggregate.position = await calls.commit(*effects)
+                    await aggregate._save_due_snapshot()
                 return aggregate
             except Error as error:
-                is_outdated = error.violations.get(0, error).code in ("revision_conflict", "epoch_changed")
+                is_outdated = cause_of(error) == "epoch_changed" or (effects and cause_of(error) == "revision_conflict")
                 if not is_outdated or tries.left() <= 0:
                     raise
             await calls._transport.io.sleep(pause * random.uniform(0.5, 1))
             pause = min(2 * pause, _MAX_PAUSE_SECONDS)
-
-    async def _prepare(self, calls: Calls, effects: list[Any], stream: str, command: In, id: str) -> Aggregate[S]:
-        rules, attributes = self._rules, identify(id, command)
-        aggregate = await load(rules, calls, stream)
-        await aggregate._ids.fetch(calls, stream, rules.types, id)
-        # Nothing is awaited from here on, so concurrent tasks may share the effects.
-        stored = aggregate.revision
-        rules.apply_pending(aggregate, effects)
-        aggregate.duplicate = aggregate._ids.has(stream, attributes)
-        if aggregate.duplicate:
-            return aggregate
-        is_due = rules.snapshots and aggregate.revision == stored and stored >= aggregate._saved + _SNAPSHOT_EVERY
-        snapshot = rules.encode_snapshot(aggregate) if is_due else None
-        if rules.decide(aggregate, command, attributes) and snapshot:  # the appends' condition protects the snapshot
-            aggregate._writes.append(Put(stream, snapshot, rules.snapshots))
-        effects.extend(aggregate._writes)
-        return aggregate
 
 
 class Scenario(Generic[In, E]):
@@ -142,17 +196,25 @@ class Scenario(Generic[In, E]):
 
     def when(self, command: In) -> list[E]:
         """Returns the events of a command. It also raises if an event or a snapshot could not be stored."""
-        aggregate = self._rules.new_aggregate("test")
-        self._rules.add(aggregate, self._past, {})
-        events = self._rules.decide(aggregate, command, {})
+        decided, events = self._rules.decide(self._load().state, command)
+        aggregate = self._load()  # decide may have changed the first state, and its events may refer to it
+        self._rules.add(aggregate, events, {})
         if self._rules.snapshots:
             self._rules.encode_snapshot(aggregate)
-        return events
+        return decided
+
+    def _load(self) -> Aggregate[Any]:
+        aggregate = self._rules.new_aggregate("test")
+        self._rules.add(aggregate, self._rules.encode(self._past), {})
+        return aggregate
 
 
-def _run(client: object, call: Callable[[Calls], Awaitable[T]]) -> T | Awaitable[T]:
+def _run(client: object, call: Callable[[Calls], Awaitable[Aggregate[S]]]) -> Aggregate[S] | Awaitable[Aggregate[S]]:
+    async def result(calls: Calls) -> Aggregate[S]:
+        return (await call(calls))._for_caller()
+
     if isinstance(client, Client):
-        return finish(call(client._calls))
+        return finish(result(client._calls))
     if isinstance(client, AsyncClient):
-        return call(client)
+        return result(client)
     raise TypeError(f"the client of a decider is {client!r:.80}: pass an edri.Client or an edri.AsyncClient")

@@ -31,7 +31,7 @@ _CONDITIONS = {
     *("match", "key", "prefix", "step", "idempotency_key"),
 }
 # These calls select nothing: their stream, subject, correlation and key describe what they send.
-_SENDING = {"Start", "start", "request", "call", "open_tunnel"}
+_SENDING = {"Start", "start", "request", "call", "open_tunnel", "execute", "prepare"}
 # An empty condition does not widen these calls. A reset needs one of its three points, and a step's key only groups.
 _NOT_WIDENED = {"reset", "preview_reset", "with_"}
 # Either option selects types, so one of them may be empty.

@@ -38,6 +38,7 @@ Code = Literal[
     "shared-event-type",
     "side-effect-in-workflow",
     "signal-left-unread",
+    "snapshot-skipped",
     "step-does-not-stop",
     "step-result-after-shutdown",
     "step-succeeded-late",

@@ -1,0 +1,114 @@
+package decider
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/warnings"
+)
+
+const (
+	// A key also keeps up to maxOthers snapshots of other code, until they are maxOthersAge events old.
+	maxOthers    = 3
+	maxOthersAge = 1000
+
+	// saveTimeout is how long a command may wait for its snapshot to be stored.
+	saveTimeout = 5 * time.Second
+)
+
+// snapshotKey is the key with a stream's snapshots, as a load has read it.
+type snapshotKey struct {
+	c              cluster
+	bucket, stream string
+	isUsable       bool           // the decider has a bucket, and may read it
+	epoch          event.Epoch    // only the events of this epoch may be added to the snapshots
+	revision       event.Position // 0 if the key does not exist
+	snapshots      []*snapshot    // the newest first
+}
+
+func readSnapshotKey(ctx context.Context, c cluster, bucket, stream string) (k *snapshotKey, err error) {
+	k = &snapshotKey{c: c, bucket: bucket, stream: stream}
+	if bucket == "" {
+		return k, nil
+	}
+	if k.epoch, err = c.Epoch(ctx); err != nil {
+		return nil, err
+	}
+	entry, err := c.Bucket(bucket).Get(ctx, stream, client.KeyReadOptions{})
+	switch code := event.CodeOf(err); {
+	case err == nil, code == event.CodeNotFound:
+	case code == event.CodeDenied, code == event.CodeInvalid:
+		k.warn(err)
+		return k, nil
+	default:
+		return nil, err
+	}
+	k.isUsable, k.revision = true, entry.Revision
+	var newest snapshot
+	if json.Unmarshal(entry.Value, &newest) != nil {
+		return k, nil
+	}
+	for _, s := range append([]*snapshot{&newest}, newest.Others...) {
+		if s != nil && s.Revision > 0 {
+			s.Others = nil
+			k.snapshots = append(k.snapshots, s)
+		}
+	}
+	return k, nil
+}
+
+// save stores a snapshot if it can. An event must follow the snapshot in its stream.
+func (k *snapshotKey) save(ctx context.Context, s snapshot) {
+	limited, cancel := context.WithTimeout(ctx, saveTimeout)
+	defer cancel()
+	for _, other := range k.snapshots {
+		isRecent := other.Revision <= s.Revision && s.Revision-other.Revision < maxOthersAge
+		if other.Code != s.Code && isRecent && len(s.Others) < maxOthers {
+			s.Others = append(s.Others, other)
+		}
+	}
+	err := k.put(limited, s)
+	if causeOf(err) == event.CodeNotFound {
+		_, err = k.c.CreateBucket(limited, k.bucket, client.BucketConfig{})
+		if err == nil || causeOf(err) == event.CodeExists {
+			err = k.put(limited, s)
+		}
+	}
+	if causeOf(err) == event.CodeTooLarge && len(s.Others) > 0 {
+		s.Others = nil
+		err = k.put(limited, s)
+	}
+	if err != nil && !isOutdated(err) && ctx.Err() == nil {
+		k.warn(err)
+	}
+}
+
+// put has no effect if the key has changed since the load, or the cluster was restored.
+func (k *snapshotKey) put(ctx context.Context, s snapshot) error {
+	value, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	head, err := k.c.Stream(ctx, k.stream, client.ReadOptions{Consistency: client.Linearizable})
+	if err != nil {
+		return err
+	}
+	if epoch, err := k.c.Epoch(ctx); err != nil || epoch != k.epoch {
+		return err
+	}
+	done, err := k.c.Commit(ctx,
+		client.CheckStreamOp(k.stream, event.Expected(head.Revision)), // the client refuses this after a later restore
+		client.PutKeyOp(k.bucket, k.stream, value, client.PutOptions{ContentType: contentJSON, Expected: &k.revision}))
+	if err == nil {
+		k.revision = done.Position
+	}
+	return err
+}
+
+func (k *snapshotKey) warn(err error) {
+	warnings.Process().Once(k.bucket, string(causeOf(err))).Warn(warnings.SnapshotSkipped,
+		"a decider cannot read or store a snapshot, so its loads read more events", "bucket", k.bucket, "stream", k.stream, "error", err)
+}
