@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -162,56 +162,75 @@ func TestACommandSeesTheEventsThatAreInTheEffects(t *testing.T) {
 	if _, err := prepare("", 41); err != errTooLittle {
 		t.Errorf("got %v, want the refusal", err)
 	}
-	if a, err := prepare("", 30); err != nil || a.State.Balance != 10 || len(effects.Appends) != 3 || len(effects.Keys) != 1 {
+	if a, err := prepare("", 30); err != nil || a.State.Balance != 10 || len(effects.Appends) != 3 || len(effects.Keys) != 0 {
 		t.Errorf("got %+v, %v with %d appends and %d snapshots", a, err, len(effects.Appends), len(effects.Keys))
 	}
 	b.execute("", withdraw{10})
-	if _, err := prepare("", 1); event.CodeOf(err) != event.CodeRevisionConflict {
-		t.Errorf("after another writer: got %v, want a conflict", err)
+	if a, err := prepare("", 1); err != nil || a.State.Balance != 9 { // only the commit fails
+		t.Errorf("after another writer: got %+v, %v", a, err)
 	}
 }
 
-// Each first attempt meets another writer, and so must leave nothing behind.
-func TestHandlersAndStepsCommitTheirEventsOrFail(t *testing.T) {
+// Each first call meets another writer between two commands, and so must leave nothing behind.
+func TestHandlersAndStepsCommitAllTheirEventsOrNone(t *testing.T) {
 	b := setup(t)
 	b.execute("", deposit{100})
-	pay := func(ctx context.Context, effects *managers.Effects, attempt int) error {
+	var calls atomic.Int32
+	pay := func(ctx context.Context, effects *managers.Effects) error {
 		if _, err := b.accounts.Prepare(ctx, b.c, effects, stream, "", withdraw{10}); err != nil {
 			return err
 		}
-		if _, err := b.accounts.Prepare(ctx, b.c, effects, stream, "", withdraw{20}); err != nil || attempt > 1 {
-			return err
+		if calls.Add(1)%2 == 1 {
+			b.execute("", deposit{1})
 		}
-		_, err := b.accounts.Execute(ctx, b.c, stream, "", deposit{1})
+		_, err := b.accounts.Prepare(ctx, b.c, effects, stream, "", withdraw{20})
 		return err
 	}
 	step := workflows.NewStep("pay", func(ctx context.Context, _ int) (int, error) {
-		return workflows.Attempt(ctx), pay(ctx, workflows.Effects(ctx), workflows.Attempt(ctx))
-	}, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Millisecond}})
-	order := workflows.Define("order", 1, func(ctx workflows.Context, _ int) (int, error) { return step.Do(ctx, 0) })
+		return workflows.Attempt(ctx), pay(ctx, workflows.Effects(ctx))
+	})
+	order := workflows.Define("order", 1, step.Do)
 	runner, err := workflows.NewRunner(workflows.Config{}, order)
 	b.must(runner, err)
-	b.must(nil, b.c.Subscribe(b.ctx, event.Subscription{Name: "cards", StreamPrefix: "card/", Backoff: []time.Duration{time.Millisecond}}, managers.Start{}))
-	m, err := managers.New("cards", managers.Config{Existing: true})
-	b.must(m, err)
-	managers.Handle(m, "paid", func(ctx context.Context, d managers.Delivery) (effects managers.Effects, err error) {
-		err = pay(ctx, &effects, d.Attempt)
-		return effects, err
+	b.background(func(ctx context.Context) error { return runner.Run(ctx, b.c) })
+	b.handle(managers.Config{}, func(ctx context.Context, _ managers.Delivery, effects *managers.Effects) error {
+		return pay(ctx, effects)
 	})
-	ctx, stop := context.WithCancel(b.ctx)
-	var workers sync.WaitGroup
-	defer workers.Wait()
-	defer stop()
-	workers.Go(func() { _ = m.Run(ctx, b.c) })
-	workers.Go(func() { _ = runner.Run(ctx, b.c) })
 
-	b.must(b.c.Append(b.ctx, "card/4", event.ExpectAny, event.Event{Source: "/test", Type: "paid"}))
+	b.pay(4)
 	b.must(b.c.WaitHandled(b.ctx, "cards", 0))
 	b.has(71, 4)
 	run, err := order.Start(b.ctx, b.c, 0)
 	b.must(run, err)
-	if attempts, err := run.Result(b.ctx); err != nil || attempts < 2 {
+	if attempts, err := run.Result(b.ctx); err != nil || attempts != 1 {
 		t.Errorf("the step took %d attempts: %v", attempts, err)
 	}
 	b.has(42, 7)
+}
+
+func TestTheOptionsOfACommand(t *testing.T) {
+	b := setup(t)
+	options := decider.Options{Attributes: map[string]event.Value{"clerk": event.String("ann")}, Correlation: "order-1", Expected: new(event.Revision(0))}
+	execute := func(id string) (decider.Aggregate[account], error) {
+		return b.accounts.Execute(b.ctx, b.c, stream, id, refund{1}, options)
+	}
+	b.must(execute("a"))
+	for e, err := range b.c.Read(b.ctx, client.Query{Stream: stream}) {
+		if err != nil || e.Extensions["clerk"].String() != "ann" || e.Extensions[event.AttrCorrelation].String() != "order-1" {
+			t.Errorf("got %v, %v", e.Extensions, err)
+		}
+	}
+	if a, err := execute("a"); err != nil || !a.Duplicate {
+		t.Errorf("got %+v, %v; want a duplicate", a, err)
+	}
+	options.Expected = new(event.Revision(2))
+	b.beforeDecision(func() { b.execute("", deposit{1}) })
+	if _, err := execute("b"); event.CodeOf(err) != event.CodeRevisionConflict {
+		t.Errorf("after another writer: got %v, want a conflict", err)
+	}
+	options.Attributes["commandid"] = event.String("c")
+	if _, err := execute(""); event.CodeOf(err) != event.CodeInvalid {
+		t.Errorf("got %v, want invalid", err)
+	}
+	b.has(1, 3)
 }

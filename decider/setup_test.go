@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -73,7 +74,6 @@ func setup(t *testing.T) *bank {
 	t.Cleanup(cancel)
 	b := &bank{T: t, ctx: ctx, url: servertest.Node(t, nil), accounts: newAccounts()}
 	b.c = b.connect(client.Config{})
-	b.must(b.c.EnsureBucket(ctx, "accounts", client.BucketConfig{}))
 	return b
 }
 
@@ -123,6 +123,25 @@ func (b *bank) fill(prefix string, n int) {
 		ops = append(ops, client.AppendOp(stream, event.ExpectAny, e))
 	}
 	b.must(b.c.Commit(b.ctx, ops...))
+}
+
+// revisionOf returns 0 for a stream that does not exist.
+func (b *bank) revisionOf(name string) event.Revision {
+	head, _ := b.c.Stream(b.ctx, name, client.ReadOptions{})
+	return head.Revision
+}
+
+// background runs a worker until stop is called, or the test ends.
+func (b *bank) background(run func(context.Context) error) (stop func()) {
+	ctx, cancel := context.WithCancel(b.ctx)
+	var running sync.WaitGroup
+	running.Go(func() { _ = run(ctx) })
+	stop = func() {
+		cancel()
+		running.Wait()
+	}
+	b.Cleanup(stop)
+	return stop
 }
 
 func (b *bank) purge(before event.Revision) {

@@ -3,6 +3,7 @@ package decider
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -39,7 +40,7 @@ func readSnapshotKey(ctx context.Context, c cluster, bucket, stream string) (k *
 	}
 	entry, err := c.Bucket(bucket).Get(ctx, stream, client.KeyReadOptions{})
 	switch code := event.CodeOf(err); {
-	case err == nil, code == event.CodeNotFound:
+	case err == nil, code == event.CodeNotFound, errors.Is(err, client.ErrNoBucket):
 	case code == event.CodeDenied, code == event.CodeInvalid:
 		k.warn(err)
 		return k, nil

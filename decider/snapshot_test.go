@@ -89,7 +89,8 @@ func TestASnapshotThatDoesNotFitIsIgnored(t *testing.T) {
 		`"Balance":7`:    `"Euros":7`,
 		`7}`:             `"7"}`,
 		`"revision":100`: `"revision":101`,
-		`{"shape"`:       `no JSON`,
+		`{"code":"`:      `{"code":"other`,
+		`{"code"`:        `no JSON`,
 	} {
 		put(strings.Replace(wrong, part, other, 1))
 		b.has(101, 101)

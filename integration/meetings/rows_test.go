@@ -37,7 +37,7 @@ type row struct {
 func rows() []row {
 	return []row{
 		searches(), pastValues(), filteredDeliveries(),
-		deliveries("deliveries"), streamChecks(), deciders(), recordedLosses(), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
+		deliveries("deliveries"), streamChecks(), deciders(), ledgers(), recordedLosses(), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
 		runsInGo(), runsInPython(), runsInTypeScript(), bulkRetries(), children(), spawnedRuns(), requestsOfRuns(), queues(),
 		riskyRepairs(), changedInputs(), cleanups(), openWork(), keptTunnels(), suspendedTunnels(), restartedAnswers(), keys(), readers(), sqlFiles(), exports(), outputs(),
 	}

@@ -191,7 +191,7 @@ func TestADeciderNeverAddsANewHistoryToAnOldSnapshot(t *testing.T) {
 	accounts, calls := fill(c, 9), 0
 	accounts.Initial = func() bankAccount {
 		calls++
-		if calls == 2 { // the load compares the snapshot's shape
+		if calls == 2 { // the load has read the snapshot
 			harness.Must(t, restorable.Restore(ctx, new(strings.Builder)))
 			fill(harness.Connect(t, url), 1)
 		}

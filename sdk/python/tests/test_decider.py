@@ -46,7 +46,6 @@ class Accounts(AppCase):
     def setUp(self):
         super().setUp()
         self.client = self.connect()
-        self.client.create_bucket("accounts-1")
         self.client.append(self.name, Deposited(100))
 
     def withdraw(self, cents, id=""):
@@ -198,8 +197,9 @@ class Accounts(AppCase):
             await prepare(46)
         await self.aio.commit(*effects)
         self.has(45, 104)
-        with self.fails("revision_conflict"):
-            await prepare(1)
+        self.assertEqual((await prepare(1)).state, Account(44))  # only the commit fails
+        with self.fails("check_failed"):
+            await self.aio.commit(*effects)
 
     async def test_a_handler_commits_its_events_with_the_acknowledgement(self):
         app, client = self.app, self.aio
@@ -216,13 +216,16 @@ class Accounts(AppCase):
         await client.wait_handled("cards", paid.position)
         self.has(50, 6)
 
-    async def test_a_conflict_fails_the_attempt_of_a_handler_or_a_step(self):
+    async def test_a_conflict_between_two_commands_uses_up_no_attempt(self):
+        attempts = []
+
         def effects(attempt):
             writes = []
-            for cents in (10, 20):
-                accounts.prepare(self.client, writes, self.name, Withdraw(cents))
-            if attempt == 1:
+            attempts.append(attempt)
+            accounts.prepare(self.client, writes, self.name, Withdraw(10))
+            if len(attempts) % 2:
                 self.client.append(self.name, Deposited(1))
+            accounts.prepare(self.client, writes, self.name, Withdraw(20))
             return writes
 
         @self.app.step(retry=edri.RetryPolicy(initial=0.01))
@@ -239,3 +242,4 @@ class Accounts(AppCase):
         await self.serve()
         await self.aio.wait(await self.aio.start(order))
         self.has(42, 7)
+        self.assertEqual(attempts, [1] * 4)

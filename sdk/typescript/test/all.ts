@@ -13,6 +13,7 @@ import "./handlers.js";
 import "./ordering-key.js";
 import "./check-stream.js";
 import "./decider.js";
+import "./decider-code.js";
 import "./where.js";
 import "./repairs.js";
 import "./uploads.js";

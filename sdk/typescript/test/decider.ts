@@ -18,7 +18,6 @@ function counter(options: Partial<DeciderOptions<unknown, Withdraw, Change>>) {
 /** Opens an account with 100 cents. */
 async function open(t: Case) {
   const client = t.connect();
-  await client.createBucket(bucket);
   await client.append(t.name, deposited(100));
   return {
     client,
@@ -35,13 +34,13 @@ function fill(client: Client, stream: string, count: number, cents = 1) {
   return client.commit(range(count).map((i) => ({ op: "append", stream, event: { ...deposited(cents), attributes: { commandid: `fill-${i}` } } })));
 }
 
-async function purge(stream: string, before: number) {
+export async function purge(stream: string, before: number) {
   const args = ["streams", "purge", stream, "--before", String(before)];
   const options = { stdio: ["ignore", "ignore", "inherit"], env: { ...env, EDRI_TLS: env.EDRI_TEST_ADMIN, EDRI_TOKEN_FILE: "" } };
   await new Promise<void>((resolve) => spawn(env.EDRI_TEST_CLI ?? "", args, options).on("close", resolve));
 }
 
-function serve(t: Case, program: Omit<Parameters<typeof work>[0], "client">) {
+export function serve(t: Case, program: Omit<Parameters<typeof work>[0], "client">) {
   const stop = new AbortController();
   return new Promise<void>((onReady) => {
     const working = work({ client: t.client, ...program, signal: stop.signal, onReady });
@@ -188,7 +187,8 @@ test("a command sees the events that are in the effects", async (t) => {
   await rejects(prepare(46), /only 45/);
   await client.commit(effects);
   await has(45, 104);
-  await rejects(prepare(1), { code: "revision_conflict" });
+  deepEqual((await prepare(1)).state, { balance: 44 }); // only the commit fails
+  await rejects(client.commit(effects), { code: "check_failed" });
 });
 
 test("a handler commits a decider's events with the acknowledgement", async (t) => {
@@ -205,12 +205,14 @@ test("a handler commits a decider's events with the acknowledgement", async (t) 
   await has(50, 6);
 });
 
-test("a decider's conflict fails the attempt of a handler or a step", async (t) => {
+test("a conflict between two commands uses up no attempt of a handler or a step", async (t) => {
   const { client, has } = await open(t);
+  const attempts: number[] = [];
   const effects = async (attempt: number) => {
     const writes: Write[] = [];
-    for (const cents of [10, 20]) await accounts.prepare(client, writes, t.name, withdraw(cents));
-    if (attempt === 1) await client.append(t.name, deposited(1));
+    await accounts.prepare(client, writes, t.name, withdraw(10));
+    if (attempts.push(attempt) % 2) await client.append(t.name, deposited(1));
+    await accounts.prepare(client, writes, t.name, withdraw(20));
     return writes;
   };
   await t.consume(({ attempt }) => effects(attempt));
@@ -223,4 +225,5 @@ test("a decider's conflict fails the attempt of a handler or a step", async (t) 
   await serve(t, { workflows: [order], steps: [pay] });
   await client.wait(await client.start(order, undefined));
   await has(42, 7);
+  deepEqual(attempts, [1, 1, 1, 1]);
 });
