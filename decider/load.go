@@ -1,6 +1,7 @@
 package decider
 
 import (
+	"cmp"
 	"context"
 	"math"
 
@@ -36,12 +37,12 @@ func (d *Decider[S, C, E]) load(ctx context.Context, r Reader, stream string, o 
 	if err != nil && event.CodeOf(err) != event.CodeNotFound { // the read tells a new stream from a hidden one
 		return nil, err
 	}
+	var firstGap error
 	for _, start := range d.starts(key) {
-		next := &aggregate[S]{Aggregate: Aggregate[S]{State: d.initial()}, stream: stream}
-		if start != nil && (start.Revision >= head.Revision || start.Revision > o.until || !d.restore(next, start)) {
+		a := &aggregate[S]{Aggregate: Aggregate[S]{State: d.initial()}, stream: stream}
+		if start != nil && (start.Revision >= head.Revision || start.Revision > o.until || !d.restore(a, start)) {
 			continue
 		}
-		a = next
 		if key.isUsable && o.until == latest {
 			a.key = key
 		}
@@ -53,14 +54,15 @@ func (d *Decider[S, C, E]) load(ctx context.Context, r Reader, stream string, o 
 		if err == nil && a.Revision < min(head.Revision, o.until) {
 			err = a.missingEvent()
 		}
-		if event.CodeOf(err) != event.CodeCompacted {
-			break
+		if err == nil {
+			a.saveDueSnapshot(ctx)
 		}
+		if event.CodeOf(err) != event.CodeCompacted {
+			return a, err
+		}
+		firstGap = cmp.Or(firstGap, err)
 	}
-	if err == nil {
-		a.saveDueSnapshot(ctx)
-	}
-	return a, err
+	return nil, firstGap
 }
 
 // catchUp reads the events of an epoch that follow a's snapshot.

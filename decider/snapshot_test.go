@@ -112,8 +112,10 @@ func TestRetentionStopsALoadOnlyIfItDeletesANeededEvent(t *testing.T) {
 	b.fill("", 100)
 	before, err := b.accounts.Execute(b.ctx, b.c, "old", "", refund{1})
 	b.must(before, err)
-	after := b.execute("", deposit{1})
-	b.must(b.c.SetRetention(b.ctx, client.RetentionChange{Events: new(uint64(after.Position - before.Position + 1))}))
+	b.execute("", deposit{1})
+	saved, err := b.c.ReadKey(b.ctx, "accounts", stream)
+	b.must(saved, err)
+	b.must(b.c.SetRetention(b.ctx, client.RetentionChange{Events: new(uint64(saved.Revision - before.Position + 1))}))
 	b.await("a whole stream to be missed", b.isCompacted("old"))
 	b.has(101, 101) // retention has passed its snapshot
 

@@ -257,6 +257,7 @@ class Snapshots(Case):
 class Conflicts(AppCase):
     async def asyncSetUp(self):
         await super().asyncSetUp()
+        self.app = edri.App(steps=BILLS)
         self.calls, self.decided = [], asyncio.Event()
         await self.aio.append(self.name, Deposited(BILLS))
 

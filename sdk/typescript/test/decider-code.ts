@@ -203,7 +203,7 @@ test("simultaneous bills use up no attempt of a step", async (t) => {
     attempt.commit(...(await bank.book(attempt.effectId, attempt.number)));
   });
   const bill = workflow(t.name, 1, (ctx) => ctx.run(book, undefined));
-  await serve(t, { workflows: [bill], steps: [book] });
+  await serve(t, { workflows: [bill], steps: [book], concurrency: bills });
   await Promise.all(range(bills).map(async () => t.client.wait(await t.client.start(bill, undefined))));
   await bank.hasAllBills();
 });

@@ -38,7 +38,7 @@ export async function load<State, Command, Event extends AggregateEvent>(
       await aggregate.saveDueSnapshot();
       return aggregate;
     }
-    missing = aggregate.revision + 1;
+    missing ||= aggregate.revision + 1;
   }
   throw new EdriError("compacted", `stream "${stream}" cannot be loaded: its revision ${missing} was deleted`);
 }

@@ -10,7 +10,6 @@ from ..._async_client import Calls
 from ..._errors import Error
 from ..._ops import Append
 from ..._values import Attribute, as_event
-from ..checks.options import or_any
 from ..deliveries.conflicts import DECIDED
 from .aggregate import Aggregate, Rules
 from .command_ids import identify
@@ -29,7 +28,7 @@ class Request:
         self, stream: str, command: object, id: str, attributes: Mapping[str, Attribute] | None, correlation: str, expected: int | None
     ) -> None:
         self.stream, self.command, self.id = stream, command, id
-        self.expected: int | None = or_any(expected)
+        self.expected = expected
         self.identity = identify(id, command)
         for name in _OWN_ATTRIBUTES:
             if name in (attributes or {}):

@@ -21,6 +21,7 @@ async def load(rules: Rules[S], calls: Calls, stream: str, until: float = math.i
     key = SnapshotKey(calls, rules.snapshots, stream, calls._transport.epochs.moves)
     await key.read()
     last = await last_revision(calls, stream)  # a read alone would not show that the last events were deleted
+    missing = 0
     for aggregate in rules.starts(stream, [each for each in key.snapshots if each["revision"] <= min(last - 1, until)]):
         aggregate._key = key if key.is_usable and until == math.inf else None
         save_before = last if saves_any or (key.snapshots and not aggregate._saved) else 0
@@ -33,7 +34,8 @@ async def load(rules: Rules[S], calls: Calls, stream: str, until: float = math.i
         if aggregate.revision >= min(last, until):
             await aggregate._save_due_snapshot()
             return aggregate
-    raise Error("compacted", f"stream {stream!r} cannot be loaded: its revision {aggregate.revision + 1} was deleted")
+        missing = missing or aggregate.revision + 1
+    raise Error("compacted", f"stream {stream!r} cannot be loaded: its revision {missing} was deleted")
 
 
 async def _read(rules: Rules[S], calls: Calls, aggregate: Aggregate[S], start: int, until: float, save_before: int) -> bool:
