@@ -45,7 +45,8 @@ test("a change of the state in decide is discarded", async (t) => {
   }
   const decide = (cart: Cart) => [added(cart.items.push("changed"))];
   for (const [i, initial] of [() => ({ items: [] }), () => new Hidden()].entries()) {
-    const [changing, stream] = [carts({ initial, decide }), `${t.name}/${i}`];
+    const changing = carts({ initial, decide });
+    const stream = `${t.name}/${i}`;
     deepEqual((await changing.execute(t.client, stream, add())).state.items, [1]);
     const effects: Write[] = [];
     await changing.prepare(t.client, effects, stream, add());
@@ -103,7 +104,8 @@ test("a restart uses the snapshot unless the code has changed", async (t) => {
 });
 
 test("a snapshot of other code is used only if its events are gone", async (t) => {
-  const [bucket, counted] = [t.name, carts({ snapshots: t.name })];
+  const bucket = t.name;
+  const counted = carts({ snapshots: bucket });
   for (const count of [100, 1]) await counted.execute(t.client, t.name, ones(count));
   const stored = async () => (await t.client.get<Record<string, unknown>>(t.name, { bucket }))?.value;
   const { shape, revision, position, ids, olderIds } = (await stored()) ?? {};
@@ -153,7 +155,8 @@ test("each result equals a plain fold", async (t) => {
   for (const seed of range(5)) {
     let random = seed + 1;
     const draw = (below: number) => (random = (random * 48271) % 2147483647) % below;
-    const [stream, stored] = [`${t.name}/${seed}`, [] as Added[]];
+    const stream = `${t.name}/${seed}`;
+    const stored: Added[] = [];
     let evolve = releases[0];
     for (const turn of range(15)) {
       if (!draw(3)) evolve = releases[draw(releases.length)];

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from copy import deepcopy
 from functools import cached_property
 from typing import Any, Generic, TypeVar
 
@@ -176,12 +177,12 @@ class Rules(Generic[S]):
         with suppress(ValueError, TypeError, LookupError):
             if snapshot["shape"] != self._shape():
                 return False
-            stored = to_json(snapshot["state"])
-            state = from_plain(from_json(stored), self._state_type())  # a copy, since the key may keep the snapshot
+            is_own, stored = snapshot.get("code") == self._code, snapshot["state"]
+            state = from_plain(stored if is_own else deepcopy(stored), self._state_type())  # the key keeps those of other code
             # The initial state does not show all fields, such as those of a list's items.
-            if digest_of(self._encode_state(state)) != digest_of(stored):
+            if from_json(self._encode_state(state)) != stored:
                 return False
-            aggregate.state = share_again(state, snapshot["shared"]) if snapshot.get("code") == self._code else state
+            aggregate.state = share_again(state, snapshot["shared"]) if is_own else state
             aggregate.revision = aggregate._saved = snapshot["revision"]
             aggregate.position = snapshot["position"]
             aggregate._ids = CommandIDs(list(snapshot["ids"]), snapshot["olderIds"])

@@ -86,6 +86,8 @@ class _Code:
             return self._parts_of_function(value)
         if self._is_own(type(value).__module__):
             return [type(value), value.__getstate__() if hasattr(value, "__getstate__") else getattr(value, "__dict__", None)]
+        if hasattr(type(value), "__repr_args__"):  # a field of Pydantic, whose default may be a set
+            return [type(value), *value.__repr_args__()]
         wrapped = [getattr(value, name) for name in _WRAPPED if inspect.getattr_static(value, name, None) is not None]
         return [type(value), getattr(value, "__name__", None), *wrapped] if wrapped else [_ADDRESS.sub("", repr(value))]
 
