@@ -270,7 +270,7 @@ soak-nodes: ## Run the long tests on real nodes, type the last release's other p
 
 soak-faults: ## Damage files, crash at every step, take programs through sequences of incidents, and run the recipes
 	if command -v micromamba; then $(MAKE) recipes; fi
-	EDRI_SOAK=1 $(CAMPAIGN) ./integration/meetings ./integration/recipes ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
+	EDRI_SOAK=1 $(CAMPAIGN) ./integration/meetings ./integration/recipes ./store ./log ./consensus/raftlog ./cron ./decider ./router/connector ./server
 	EDRI_SOAK=1 $(CAMPAIGN) -run CrashAtEveryStep ./consensus
 	$(CAMPAIGN) -count=20 -run 'ARefusedStart|ACloneStops' ./consensus
 

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/decider"
 	"github.com/edri-io/edri/event"
+	_ "github.com/edri-io/edri/internal/base/uncached"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )

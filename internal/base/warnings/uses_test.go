@@ -12,7 +12,7 @@ import (
 
 // sources has the files of each place.
 var sources = map[string]struct{ extension, folders string }{
-	"go":         {".go", "client managers workflows internal/base/lossless"},
+	"go":         {".go", "client decider managers workflows internal/base/lossless"},
 	"host":       {".go", "managers workflows internal/worker"},
 	"cli":        {".go", "cmd internal/ui"},
 	"gateway":    {".go", "gateway"},
