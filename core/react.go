@@ -3,6 +3,7 @@ package core
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/store"
@@ -32,6 +33,14 @@ type reactor struct {
 	machine *StateMachine
 	asked   bool // the machine was already asked in this Raft entry whether it waits for events
 	reacts  bool
+	cost    int // see Tx.ReactionCost
+}
+
+// ReactionCost returns a counter with which a state machine's Appended callback can limit its work. The counter is 0 at
+// the start of each Raft entry. A failed commit does not take its additions back.
+func (t *Tx) ReactionCost() *int {
+	i := slices.IndexFunc(t.core.reactors, func(r reactor) bool { return r.machine.Name == t.machine })
+	return &t.core.reactors[i].cost
 }
 
 // React makes sure that the state machine's Appended callback receives the following events. It overrides a false
@@ -115,5 +124,6 @@ func (c *State) recheckReactors() {
 func (c *State) beginReactions() {
 	for i := range c.reactors {
 		c.reactors[i].asked = false
+		c.reactors[i].cost = 0
 	}
 }

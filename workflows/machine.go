@@ -23,9 +23,8 @@ const (
 	// maxSteps is how many steps of a run may be in progress at a time. It leaves room below maxOpen for other
 	// operations.
 	maxSteps = 1000
-	// maxAskedEvents is the history length from which the code's new operations fail. A history can have 50,000
-	// events, and the remainder is reserved for the results of open operations, for compensations and for the run's
-	// end.
+	// maxAskedEvents is the history length from which the code's new operations fail. The cluster still takes the results
+	// of open operations, compensations and the run's end.
 	maxAskedEvents = 45_000
 	// changeHistory names the change of behaviour (see Version) that enforces maxAskedEvents. Runs that passed
 	// the limit under an older release continue without it.

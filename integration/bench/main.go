@@ -133,6 +133,7 @@ var all = []struct {
 	{"restart", (*bench).restart, "restart of all nodes with -full events, until all are ready"},
 	{"memory", (*bench).fullMemory, "memory with -full events stored, and then under 1,024 producers"},
 	{"failover", (*bench).failover, "time from SIGKILL of the leader to the first acknowledged write"},
+	{"waits", (*bench).waits, "processor time of a node for 50,000 runs that wait for events, divided by that for 5,000"},
 	{"elections", (*bench).elections, "elections during -steady of load by 256 producers"},
 	{"growth", (*bench).growth, "space, cold start, queries and appends at each of -sizes; the defaults need 20 GB"},
 	{"followers", (*bench).followers, "delay of a tail at a follower divided by that at the leader; beside etcd after 'make peers'"},
@@ -155,7 +156,7 @@ var all = []struct {
 }
 
 // usual are the parts that are measured unasked: all but the longest.
-var usual = names()[:6]
+var usual = names()[:7]
 
 func names() []string {
 	var list []string

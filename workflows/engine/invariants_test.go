@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
@@ -386,14 +387,26 @@ func (c *census) waits() {
 			b := wire.ReadRow(payload[1:])
 			prefix, _, _ := b.Text(), b.Text(), b.Text()
 			key := waits.LateKey(prefix)
-			c.need(key)
 			late[string(key)]++
 		}
 	}
 	for key, row := range c.rows {
-		if key[0] == rows.KindLate && late[key]*8 != len(row) {
-			c.Errorf("%q has %d late events, and %d timers", key, len(row)/8, late[key])
+		switch key[0] {
+		case rows.KindLate:
+			c.need([]byte(key))
+			if c.view.Feature < feature.IndexedWaits && late[key]*8 != len(row) {
+				c.Errorf("%q has %d late events, and %d timers", key, len(row)/8, late[key])
+			}
+			delete(late, key)
+		case rows.KindHeldTimer:
+			c.need([]byte(key))
+			if len(c.of(rows.KindLook, rows.LastNumber([]byte(key[:9])))) == 0 {
+				c.Errorf("no search will release the timer %x", key)
+			}
 		}
+	}
+	if c.view.Feature < feature.IndexedWaits && len(late) > 0 {
+		c.Errorf("timers deliver events that are not late: %q", late)
 	}
 	wants := map[string]uint64{}
 	all := uint64(0)
@@ -474,6 +487,9 @@ func (c *census) tableOfTimers() {
 		r := c.runs[binary.BigEndian.Uint64([]byte(key[1:9]))]
 		if r == nil {
 			continue // told already
+		}
+		if c.rows[string(rows.KindHeldTimer)+key[1:9]+string(row)] != nil {
+			continue
 		}
 		kind := byte(runtimers.Step)
 		switch {

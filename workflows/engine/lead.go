@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 const (
@@ -32,7 +33,8 @@ type dispatcher struct {
 	logger *slog.Logger
 	inbox  *inbox.Inbox
 	// This channel wakes the goroutine that searches the journal for past events that runs wait for (lookBack).
-	looks chan struct{}
+	looks    chan struct{}
+	searcher waits.Searcher // only that goroutine uses it
 
 	mu     sync.Mutex
 	loaded atomic.Bool

@@ -7,7 +7,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
@@ -85,10 +84,10 @@ func (d *dispatcher) look(from []byte) (found []waits.Finding, last []byte, err 
 	v := d.node.View()
 	defer v.Close()
 	if from != nil {
-		found, last, err = waits.LookFrom(v, from)
+		found, last, err = d.searcher.LookFrom(v, from)
 		if len(found) > 0 || err != nil {
 			return found, last, err
 		}
 	}
-	return waits.LookFrom(v, []byte{rows.KindLook})
+	return d.searcher.LookFrom(v, nil)
 }

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -30,6 +31,8 @@ type Cluster struct {
 	mux    *core.Mux
 	engine *engine.Engine
 	node   *node
+	// stalled is true while the leader does not search for the events that runs wait for.
+	stalled atomic.Bool
 
 	// mu is held while log entries are applied and the leader's loops run. So when a call returns, the cluster has
 	// nothing left to do until its timer (Cluster.alarm) fires.

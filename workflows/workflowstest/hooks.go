@@ -19,7 +19,7 @@ type hooksHolder = hooks.Holder
 
 func (c *Cluster) makeHooks() hooks.Hooks {
 	return hooks.Hooks{
-		Engine: c.engine, Node: c.node, Settle: c.settle, Restore: c.restore, CallOf: c.callOf,
+		Engine: c.engine, Node: c.node, Settle: c.settle, Restore: c.restore, CallOf: c.callOf, StallSearches: c.stalled.Store,
 		Execute: func(ctx context.Context, op int32, body []byte) error {
 			_, err := c.commit(ctx, wire.AppendOp(nil, op, body, nil))
 			return err

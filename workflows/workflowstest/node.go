@@ -137,7 +137,10 @@ func (c *Cluster) stepLocked() (next int64, err error) {
 		return 0, err
 	}
 	next = min(next, due)
-	more, err := c.leader.LookBack()
+	more := false
+	if !c.stalled.Load() {
+		more, err = c.leader.LookBack()
+	}
 	if more {
 		next = 0
 	}

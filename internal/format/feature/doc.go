@@ -243,4 +243,9 @@ const (
 	// DelayedRepeats decides at once about a delayed event without id_per_time whose id is known. An equal event whose
 	// time has passed is a duplicate, and any other is refused.
 	DelayedRepeats = 8
+	// IndexedWaits indexes a wait for an event by all its equalities, and leaves large groups of waits to the leader. It
+	// holds a run's timers until the earlier events have reached the run's waits.
+	IndexedWaits = 8
+	// LongEndings lets a full history take steps and results, and all that a run does after it was asked to end.
+	LongEndings = 8
 )

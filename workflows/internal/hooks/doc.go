@@ -18,6 +18,8 @@ type Hooks struct {
 	Execute func(ctx context.Context, op int32, body []byte) error
 	// Settle makes the leader do its pending work. Call it after using the Engine or Node hooks directly.
 	Settle func()
+	// StallSearches stops or continues the leader's searches for the events that runs wait for, as a backlog would.
+	StallSearches func(stalled bool)
 	// Restore replaces the state of an unused cluster by applying the given log entries, in a new epoch.
 	// The cluster then records all its log entries. Call Of again afterwards.
 	Restore func(entries []Entry) error

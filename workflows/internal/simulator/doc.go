@@ -18,6 +18,9 @@
 //
 // The runs of a scenario begin with replay rules 7, or with rules 5 as older runs do, or with both in turn.
 //
+// Separate scenarios draw runs that wait for events behind a crowd of other waits, while the leader's searches stall,
+// workers are gone and the cluster restarts. Each run must get the first event that was stored before its deadline.
+//
 // # Invariants
 //
 //  1. No id comes with two labels.

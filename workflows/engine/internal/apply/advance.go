@@ -10,7 +10,6 @@ import (
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
-	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -97,8 +96,8 @@ func (x *execution) advanceBy(r *rows.Run, o *runop.Record) error {
 	if o.Do == runop.DoEnd {
 		return x.endOp(r, o)
 	}
-	if r.Events >= limits.MaxEvents {
-		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, the most there may be: let it continue as new", r.Name(), r.Events)
+	if err := checkHistoryRoom(x.tx, r, o); err != nil {
+		return err
 	}
 	if err := x.recordWith(r, string(o.Kind), o.Time, dataOf(o), callsAttribute(o)); err != nil {
 		return err
@@ -146,8 +145,8 @@ func (x *execution) consume(r *rows.Run, o *runop.Record) error {
 		}
 		return answerUpdate(x.tx, r, id, rows.Outcome{Failure: rows.Clone(o.Reject)})
 	}
-	if r.Events >= limits.MaxEvents {
-		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, the most there may be: let it continue as new", r.Name(), r.Events)
+	if err := checkHistoryRoom(x.tx, r, o); err != nil {
+		return err
 	}
 	if string(e.Kind) == workflows.KindStepResolved {
 		x.tx.Note(note.Step{Number: r.Number, Seq: jsonread.NumberOf(e.Data, "seq")})

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
 // complete executes complete_step, by which a person sets the result of a step. It resumes a run that failed steps have
@@ -125,7 +126,7 @@ func (x *execution) retryStep(o runop.RetryStep) ([]byte, error) {
 		if timer == nil {
 			continue // The step is running, or it has paused the run.
 		}
-		if err := cmp.Or(x.timers.Cancel(timer), timerFired(x.tx, r, r.Number, seq)); err != nil {
+		if err := cmp.Or(x.timers.Cancel(timer), runtimers.StepFired(x.tx, r, r.Number, seq)); err != nil {
 			return nil, err
 		}
 		fired = true

@@ -6,11 +6,10 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/timers"
-	"github.com/edri-io/edri/workflows"
-	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 // Fire implements timers.Owner.
@@ -38,7 +37,10 @@ func (x *execution) fire(kind byte, payload []byte) error {
 	}
 	switch kind {
 	case runtimers.Step:
-		return timerFired(x.tx, r, number, seq)
+		if held, err := waits.HoldTimer(x.tx, number, seq); held || err != nil {
+			return err
+		}
+		return runtimers.StepFired(x.tx, r, number, seq)
 	case runtimers.Claim:
 		return x.permits.ClaimTimerFired(r, number, seq)
 	case runtimers.Delay:
@@ -79,17 +81,5 @@ func (x *execution) cancelStepTimer(r *rows.Run, seq uint64) error {
 	}
 	x.tx.Delete(key)
 	r.Open--
-	return nil
-}
-
-// timerFired tells a run that its timer has fired, and deletes the run's row for the timer.
-func timerFired(tx *core.Tx, r *rows.Run, number, seq uint64) error {
-	tx.Delete(rows.PairKey(rows.KindTimer, number, seq))
-	if r == nil || r.Status != rows.StatusRunning {
-		return fmt.Errorf("%w: timer of run %d, which has ended", rows.ErrCorrupt, number)
-	}
-	r.Open--
-	// Record who made this commit, because a person may end a retry delay early.
-	rows.DeliverFrom(tx, tx.Actor(), r, workflows.KindTimerFired, history.SeqData(seq))
 	return nil
 }

@@ -29,7 +29,7 @@ const MaxNesting = 500
 const MaxOpen = 2000
 
 const (
-	// MaxEvents limits the number of events in a history. The events that end the run may exceed it.
+	// MaxEvents limits the number of events in a history. Steps, results and the events that end the run may exceed it.
 	MaxEvents = 50_000
 	// A run refuses signals and updates once its history events and pending inputs add up to MaxMailEvents. This leaves
 	// room in the history for the results that the run waits for, and for its end.

@@ -37,7 +37,7 @@
 //	'U' BE8 number, update id          BE8 number of the continued run that has the answer, by
 //	                                   the first run of its chain; see ../apply/carry_updates.go
 //	'I' BE8 number                     BE8 number under which the rows 'U' of a repaired chain stand
-//	'v', 'w', 'k', 'W', 'l', 'j'       waits for events, see ../waits/awaited.go
+//	'v', 'w', 'k', 'W', 'l', 'j', 'M'  waits for events, see ../waits/awaited.go
 //	'H' BE8 number                     earlier events that a run or its successor may read, see ../waits/backlog.go
 //	'x' field 0 value BE8 number       index, see index.go
 //	'z' type 0 BE8 when, BE8 number    run of the type that has ended

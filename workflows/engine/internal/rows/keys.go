@@ -41,6 +41,7 @@ const (
 	KindWants      = 'W'
 	KindLate       = 'l'
 	KindLook       = 'j'
+	KindHeldTimer  = 'M'
 	KindBacklog    = 'H'
 	KindBulk       = 'X'
 	KindIndex      = 'x'

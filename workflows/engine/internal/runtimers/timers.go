@@ -1,8 +1,12 @@
 package runtimers
 
 import (
+	"fmt"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/timers"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -14,7 +18,7 @@ const (
 	Timeout  = 'o' // BE8 number, BE8 0: the run's time is over
 	Close    = 'c' // BE8 number, BE8 0: stop or abandon the children of an ended run
 	Forget   = 'f' // BE8 number, BE8 0: delete an ended run
-	Match    = 'w' // deliver an event to further waits; see ../waits/match.go
+	Match    = 'w' // deliver an event to further waits; see ../waits/match_stored.go
 	Stamped  = 'W' // like Match, but the payload also has the event's revision and stamp
 	Void     = 'v' // BE8 number, BE8 0: delete the signals for a run that never started
 	Queue    = 'Q' // texts: queue, empty key: the queue may start work again
@@ -89,3 +93,15 @@ func (t *Timers) PayloadOf(timer timers.Timer) ([]byte, error) {
 
 // Unset removes a timer from the table.
 func (t *Timers) Unset(timer timers.Timer) { t.table.Cancel(t.tx, timer) }
+
+// StepFired tells a run that a timer of its code has fired, and deletes the run's row for the timer.
+func StepFired(tx *core.Tx, r *rows.Run, number, seq uint64) error {
+	tx.Delete(rows.PairKey(rows.KindTimer, number, seq))
+	if r == nil || r.Status != rows.StatusRunning {
+		return fmt.Errorf("%w: timer of run %d, which has ended", rows.ErrCorrupt, number)
+	}
+	r.Open--
+	// Record who made this commit, because a person may end a retry delay early.
+	rows.DeliverFrom(tx, tx.Actor(), r, workflows.KindTimerFired, history.SeqData(seq))
+	return nil
+}

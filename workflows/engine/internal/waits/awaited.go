@@ -12,18 +12,19 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A run's wait for an event is indexed by the event type and by one of the values that the event must have. So a new
+// A run's wait for an event is indexed by the event type and by the values that the event must have (index.go). So a new
 // event is compared only with the waits that are indexed by its values, however many other waits exist. The stored
 // layout is (row key, then content):
 //
 //	'W'                                         how many runs wait for any event
-//	'k' text(type) name                         how many waits for the type are indexed by this name
-//	'w' text(type) text(name) text(value)       a wait: filter, match
+//	'k' text(type) shape                        how many waits for the type have this shape
+//	'w' text(type) text(shape) text(digest)     a wait: filter, match
 //	    BE8 number BE8 seq
 //	'v' BE8 number BE8 seq                      the key of the wait's row 'w'
 //	'j' BE8 number BE8 seq                      the range of earlier events to search, see lookback.go
-//	'l' type, name, value as in 'w'             BE8 positions of the events that have not
-//	                                            reached all these waits yet; each event has a timer
+//	'l' type, shape, digest as in 'w'           BE8 first, BE8 last position of the events that have not
+//	                                            reached all these waits yet, see late.go
+//	'M' BE8 number, 16 bytes                    a timer that waits for a search, see deadline.go
 //
 // Strings are encoded by attr.AppendOrdered, so that no string is a prefix of another.
 
@@ -82,20 +83,33 @@ func ParseAwaited(row []byte) (Awaited, error) {
 	return a, b.Done(rows.ErrCorrupt, "wait for an event")
 }
 
-// WantedKey returns the key of a counter row. The row counts the waits for an event type that are indexed by the named
-// field, such as "subject".
-func WantedKey(typ []byte, name string) []byte {
-	return append(attr.AppendOrdered([]byte{rows.KindWanted}, string(typ)), name...)
+// WantedKey returns the key of the row that counts the waits with a shape for an event type.
+func WantedKey(typ []byte, shape string) []byte {
+	return append(attr.AppendOrdered([]byte{rows.KindWanted}, string(typ)), shape...)
 }
 
-// WaiterPrefix returns the key prefix of the waits for events of a type in which the named field has the given value.
-func WaiterPrefix(typ []byte, name, want string) []byte {
-	return attr.AppendOrdered(attr.AppendOrdered(attr.AppendOrdered([]byte{rows.KindWaiter}, string(typ)), name), want)
+// WaiterPrefix returns the key prefix of a group of waits for events of a type.
+func WaiterPrefix(typ []byte, shape, digest string) []byte {
+	return attr.AppendOrdered(attr.AppendOrdered(attr.AppendOrdered([]byte{rows.KindWaiter}, string(typ)), shape), digest)
+}
+
+// readWait returns copies of the key and the content of a wait's row 'w'. The key is nil if the wait is not open.
+func readWait(tx *core.Tx, number, seq uint64) (waiter []byte, a Awaited, err error) {
+	waiter, err = tx.Get(rows.PairKey(rows.KindAwait, number, seq))
+	if waiter == nil || err != nil {
+		return nil, a, err
+	}
+	waiter = rows.Clone(waiter)
+	row, err := tx.Get(waiter)
+	if err == nil {
+		a, err = ParseAwaited(rows.Clone(row))
+	}
+	return waiter, a, err
 }
 
 // Open lets a run wait for an event.
 func Open(tx *core.Tx, r *rows.Run, c runop.AwaitEvent) error {
-	_, name, want, err := runop.ParseMatch(c.Match)
+	shape, digest, err := indexOfNew(tx, c)
 	if err != nil {
 		return err
 	}
@@ -105,18 +119,18 @@ func Open(tx *core.Tx, r *rows.Run, c runop.AwaitEvent) error {
 	} else if row != nil {
 		return event.Errorf(event.CodeInvalid, "await_event: run %s waits by sequence number %d", r.Name(), c.Seq)
 	}
-	key := append(WaiterPrefix(c.Type, name, want), rows.Pair(r.Number, c.Seq)...)
+	key := append(WaiterPrefix(c.Type, shape, digest), rows.Pair(r.Number, c.Seq)...)
 	a := Awaited{behind: tx.Position(), Filter: c.Filter, Match: c.Match, Prefix: c.Prefix}
 	switch after := event.Position(c.After); {
 	case after > a.behind:
 		a.behind = after
 	case after > 0 && after < a.behind:
 		a.Back = true
-		lookBack(tx, r, c.Seq, after, a.behind)
+		lookBack(tx, r.Number, c.Seq, after, a.behind)
 	}
 	tx.Put(key, a.append(nil))
 	tx.Put(own, key)
-	if err := addToCount(tx, WantedKey(c.Type, name), 1); err != nil {
+	if err := addToCount(tx, WantedKey(c.Type, shape), 1); err != nil {
 		return err
 	}
 	tx.React()
@@ -138,11 +152,15 @@ func Drop(tx *core.Tx, r *rows.Run, seq uint64) error {
 	if err := noteRead(tx, r, seq, key, 0); err != nil {
 		return err
 	}
-	return removeAwait(tx, r.Number, seq, key)
+	if err := removeAwait(tx, r.Number, seq, key); err != nil {
+		return err
+	}
+	_, err = releaseTimers(tx, r)
+	return err
 }
 
 func removeAwait(tx *core.Tx, number, seq uint64, key []byte) error {
-	typ, name, _, ok := SplitWaiter(key)
+	typ, shape, _, ok := SplitWaiter(key)
 	if !ok {
 		return fmt.Errorf("%w: wait for an event, key %x", rows.ErrCorrupt, key)
 	}
@@ -154,27 +172,26 @@ func removeAwait(tx *core.Tx, number, seq uint64, key []byte) error {
 	} else if row != nil {
 		tx.Delete(look)
 	}
-	if err := addToCount(tx, WantedKey([]byte(typ), name), -1); err != nil {
+	if err := addToCount(tx, WantedKey([]byte(typ), shape), -1); err != nil {
 		return err
 	}
 	return addToCount(tx, []byte{rows.KindWants}, -1)
 }
 
-// SplitWaiter decodes the row key of a wait for an event (row 'w') into the event type, the field name and the required
-// value.
-func SplitWaiter(key []byte) (typ, name, want string, ok bool) {
+// SplitWaiter decodes the row key of a wait for an event (row 'w') into the event type, the shape and the digest.
+func SplitWaiter(key []byte) (typ, shape, digest string, ok bool) {
 	if len(key) < 17 {
 		return "", "", "", false
 	}
 	rest := key[1 : len(key)-16]
-	for _, dst := range []*string{&typ, &name, &want} {
+	for _, dst := range []*string{&typ, &shape, &digest} {
 		text, after, found := attr.SplitText(rest)
 		if !found {
 			return "", "", "", false
 		}
 		*dst, rest = text, after
 	}
-	return typ, name, want, len(rest) == 0
+	return typ, shape, digest, len(rest) == 0
 }
 
 // addToCount adds the given amount to a counter row, and deletes the row when the count reaches 0.

@@ -111,7 +111,7 @@ func noteRead(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, at event.Posi
 	hash.Write([]byte(typ))
 	b, err := readBacklog(tx, r)
 	if err == nil && at == 0 {
-		at, err = searchedTo(tx, r, seq)
+		at, err = searchedTo(tx, r, seq, waiter)
 	}
 	if err == nil && b.read(hash.Sum64(), at) {
 		putBacklog(tx, r, b)
@@ -120,13 +120,17 @@ func noteRead(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, at event.Posi
 }
 
 // searchedTo returns the position up to which the journal is known to have no matching event for a run's open wait.
-func searchedTo(tx *core.Tx, r *rows.Run, seq uint64) (event.Position, error) {
+func searchedTo(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte) (event.Position, error) {
 	row, err := tx.Get(rows.PairKey(rows.KindLook, r.Number, seq))
-	if row == nil || err != nil {
+	if row != nil {
+		after, _, err := ParseLook(row)
+		return event.Position(after), err
+	}
+	if err != nil || tx.Feature() < feature.IndexedWaits {
 		return tx.Position(), err
 	}
-	after, _, err := ParseLook(row)
-	return event.Position(after), err
+	late, err := parseLate(tx.Get(LateKey(groupOf(waiter))))
+	return cmp.Or(late.after, tx.Position()), err
 }
 
 // PassBacklog is called when r has ended. It lets retention delete the older events that were kept for r to read. If r
@@ -185,9 +189,13 @@ func ForgetBacklog(tx *core.Tx, r *rows.Run) error {
 	return err
 }
 
-// chainStart returns the position at which r's first predecessor started, or r itself if it has none. If a matching
+// chainStart returns the position at which a run's first predecessor started, or the run itself if it has none. If a matching
 // event after this position was purged, the wait must fail instead of skipping the event.
-func chainStart(v *core.View, r *rows.Run) (event.Position, error) {
+func chainStart(v *core.View, number uint64) (event.Position, error) {
+	r, err := rows.ViewRun(v, number)
+	if err != nil {
+		return 0, err
+	}
 	b, err := ParseBacklog(v.Get(rows.Table, BacklogKey(r)))
 	if err != nil {
 		return 0, err

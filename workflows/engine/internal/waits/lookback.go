@@ -3,6 +3,7 @@ package waits
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -33,6 +34,8 @@ type Finding struct {
 	Stamp        int64  // the event's stamp; encoded only together with a revision
 	stream       []byte
 	Data, Failed []byte // the matching event, or the wait's error, as JSON
+	// If group is set, the finding is about all waits of that late group, and has no other field than Through.
+	group []byte
 }
 
 // Encode returns the body of the operation "looked", by which the leader commits the result of its search.
@@ -43,8 +46,10 @@ func (o *Finding) Encode() []byte {
 	if o.revision != 0 {
 		b = wire.AppendUint(wire.AppendUint(b, 8, o.revision), 9, uint64(o.Stamp))
 	}
-	return b
+	return wire.AppendBytes(b, 10, o.group)
 }
+
+func (o *Finding) endsWait() bool { return len(o.Data) > 0 || len(o.Failed) > 0 }
 
 // Appended returns the event that was found, without its bytes.
 func (o *Finding) Appended() *core.Appended {
@@ -76,6 +81,8 @@ func DecodeFinding(b []byte) (Finding, error) {
 			f.SetUint64(&o.revision)
 		case 9:
 			f.SetInt64(&o.Stamp)
+		case 10:
+			f.SetBytes(&o.group)
 		default:
 			f.Unknown()
 		}
@@ -84,8 +91,8 @@ func DecodeFinding(b []byte) (Finding, error) {
 }
 
 // lookBack asks the leader to search the positions (after, through] for an event that matches a wait.
-func lookBack(tx *core.Tx, r *rows.Run, seq uint64, after, through event.Position) {
-	tx.Put(rows.PairKey(rows.KindLook, r.Number, seq), rows.Pair(uint64(after), uint64(through)))
+func lookBack(tx *core.Tx, number, seq uint64, after, through event.Position) {
+	tx.Put(rows.PairKey(rows.KindLook, number, seq), rows.Pair(uint64(after), uint64(through)))
 	tx.Note(note.Look{})
 }
 
@@ -110,43 +117,69 @@ func ParseLook(row []byte) (after, through uint64, err error) {
 
 // TakeFinding applies the result of the leader's search for an awaited event, unless the wait has already ended.
 func (m *Matcher) TakeFinding(o Finding) ([]byte, error) {
-	key := rows.PairKey(rows.KindLook, o.Number, o.Seq)
-	row, err := m.tx.Get(key)
-	if row == nil || err != nil {
+	if len(o.group) > 0 {
+		return nil, narrowLate(m.tx, o.group, event.Position(o.Through))
+	}
+	waiter, a, err := readWait(m.tx, o.Number, o.Seq)
+	if waiter == nil || err != nil {
 		return nil, err
 	}
-	after, through, err := ParseLook(row)
+	holdsTimers := m.tx.Feature() >= feature.IndexedWaits
+	switch swept := holdsTimers && event.Position(o.position) > a.behind; {
+	case !a.Back && !swept:
+		return nil, nil
+	case !holdsTimers && !o.endsWait():
+		return nil, advanceSearch(m.tx, &o, waiter, a)
+	}
+	r, err := m.runs.Run(o.Number)
 	if err != nil {
 		return nil, err
 	}
-	waiter, err := m.tx.Get(rows.PairKey(rows.KindAwait, o.Number, o.Seq))
-	if err != nil {
-		return nil, err
-	}
-	waiter = rows.Clone(waiter)
-	switch {
-	case len(o.Data) > 0 || len(o.Failed) > 0:
-		r, err := m.runs.Run(o.Number)
-		if err != nil {
+	if a.Back {
+		if err := advanceSearch(m.tx, &o, waiter, a); err != nil {
 			return nil, err
 		}
-		return nil, receive(m.tx, r, o.Seq, waiter, o.Appended(), o.Data, o.Failed)
-	case o.Through < through:
-		m.tx.Put(key, rows.Pair(max(after, o.Through), through))
+		// The run must first get the timers that were due before the event. The leader then finds the event again.
+		if heldAt, err := releaseTimers(m.tx, r); err != nil || heldAt < event.Position(o.position) {
+			return nil, err
+		}
+	}
+	if !o.endsWait() {
 		return nil, nil
 	}
-	m.tx.Delete(key)
-	if err := catchUp(m.tx, o.Number, o.Seq); err != nil {
+	if err := receive(m.tx, r, o.Seq, waiter, o.Appended(), o.Data, o.Failed); err != nil {
 		return nil, err
 	}
-	if row, err = m.tx.Get(waiter); err != nil {
-		return nil, err
-	}
-	a, err := ParseAwaited(rows.Clone(row))
+	_, err = releaseTimers(m.tx, r)
+	return nil, err
+}
+
+// advanceSearch notes how far a wait's search has come. If it has found nothing in its whole range, the wait becomes an
+// ordinary wait for new events.
+func advanceSearch(tx *core.Tx, o *Finding, waiter []byte, a Awaited) error {
+	key := rows.PairKey(rows.KindLook, o.Number, o.Seq)
+	row, err := tx.Get(key)
 	if err != nil {
-		return nil, err
+		return err
+	}
+	after, through, err := ParseLook(row)
+	switch {
+	case err != nil:
+		return err
+	case o.endsWait():
+		if o.position > 0 && tx.Feature() >= feature.IndexedWaits {
+			tx.Put(key, rows.Pair(max(after, o.position-1), max(through, o.position)))
+		}
+		return nil
+	case o.Through < through:
+		tx.Put(key, rows.Pair(max(after, o.Through), through))
+		return nil
+	}
+	tx.Delete(key)
+	if err := catchUp(tx, o.Number, o.Seq); err != nil {
+		return err
 	}
 	a.Back, a.behind = false, event.Position(through)
-	m.tx.Put(waiter, a.append(nil))
-	return nil, nil
+	tx.Put(waiter, a.append(nil))
+	return nil
 }

@@ -10,37 +10,37 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// wants reports whether an event comes after the wait's position and matches the wait.
-func (a *Awaited) wants(e *core.Appended, h *event.Header, plainNumbers bool) (bool, error) {
-	if e.Position <= a.behind {
-		return false, nil
+// conditions are those of a wait, decoded.
+type conditions struct {
+	prefix string
+	match  map[string]string
+	filter event.Filter
+}
+
+func (a *Awaited) conditions() (c conditions, err error) {
+	c.prefix = string(a.Prefix)
+	c.match, _, _, err = runop.ParseMatch(a.Match)
+	if err == nil && len(a.Filter) > 0 {
+		c.filter, err = event.ParseFilter(a.Filter)
 	}
-	return a.selects(e, h, plainNumbers)
+	if err != nil {
+		return c, rows.ErrCorrupt
+	}
+	return c, nil
 }
 
 // selects reports whether an event matches the wait, regardless of the event's position. If plainNumbers is true, a
 // number in the event's data also matches its plain form.
-func (a *Awaited) selects(e *core.Appended, h *event.Header, plainNumbers bool) (bool, error) {
-	if !strings.HasPrefix(e.Stream, string(a.Prefix)) {
-		return false, nil
+func (c *conditions) selects(e *core.Appended, h *event.Header, plainNumbers bool) bool {
+	if !strings.HasPrefix(e.Stream, c.prefix) || !c.filter.Matches(h) {
+		return false
 	}
-	match, _, _, err := runop.ParseMatch(a.Match)
-	if err != nil {
-		return false, rows.ErrCorrupt
-	}
-	for name, want := range match {
+	for name, want := range c.match {
 		if got, plain, ok := valueOf(e, h, name, plainNumbers); !ok || want != got && want != plain {
-			return false, nil
+			return false
 		}
 	}
-	if len(a.Filter) == 0 {
-		return true, nil
-	}
-	f, err := event.ParseFilter(a.Filter)
-	if err != nil {
-		return false, rows.ErrCorrupt
-	}
-	return f.Matches(h), nil
+	return true
 }
 
 // valueOf returns the value of the named field of an event. The name is "subject", "source", "id", "stream", an
