@@ -110,7 +110,7 @@ func typeScriptImports(t *testing.T) (all []sdkImport) {
 			all = append(all, sdkImport{module, path.Join(path.Dir(module), match[2]), match[1] != ""})
 		}
 	}
-	if known := (sdkImport{from: "workflows/copy", to: "checks/warnings"}); !slices.Contains(all, known) {
+	if known := (sdkImport{from: "workflows/copy", to: "warnings/warnings"}); !slices.Contains(all, known) {
 		t.Fatalf("the import %v was not found", known)
 	}
 	return all

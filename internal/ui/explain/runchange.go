@@ -80,8 +80,7 @@ func Retry(ctx context.Context, c *client.Client, run client.RunID, with client.
 	if err != nil {
 		return client.RunID{}, err
 	}
-	pausedByPerson := r.Paused && !r.Blocked // the cluster then says to resume the run
-	if r.Status != workflows.Failed && !pausedByPerson && (with.Strict || with.Accept != 0) {
+	if r.Status != workflows.Failed && (with.Strict || with.Accept != 0) {
 		_, err := c.RetryFailedRunWith(ctx, r.RunID, with)
 		return client.RunID{}, err
 	}

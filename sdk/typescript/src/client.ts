@@ -12,7 +12,7 @@ import { existed } from "./client/delete-result.js";
 import { follow } from "./client/follow-reads.js";
 import { uniqueId } from "./runtime/guards.js";
 import { register } from "./connection/client-settings.js";
-import type { Judge } from "./checks/judge.js";
+import type { Judge } from "./warnings/judge.js";
 import { commitOnce } from "./operations/idempotency.js";
 import * as rules from "./checks/options.js";
 import { warnOnConsole } from "./connection/outage.js";

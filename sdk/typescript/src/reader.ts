@@ -8,7 +8,7 @@ import { fromJSON } from "./values/exact-json.js";
 import { type Transport, Tries } from "./transport.js";
 import { typeParameters } from "./client/read-types.js";
 import type { Batch, ReadQuery, Recorded, Resume } from "./types.js";
-import { warn } from "./checks/warnings.js";
+import { warn } from "./warnings/warnings.js";
 import { fromBase64, type Message } from "./wire.js";
 
 // A node sends a cursor this often, even without events.

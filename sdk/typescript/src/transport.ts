@@ -5,7 +5,7 @@ import { Chooser, leastPatienceMs } from "./connection/distance.js";
 import { Epochs } from "./connection/epochs.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { toJSON } from "./values/exact-json.js";
-import type { Judge } from "./checks/judge.js";
+import type { Judge } from "./warnings/judge.js";
 import { watchNode } from "./connection/node-monitor.js";
 import { checkNodeVersion } from "./connection/node-version.js";
 import { OpenWatches } from "./connection/open-watches.js";

@@ -6,7 +6,7 @@ import { describe } from "./errors.js";
 import { encodeFollowed } from "./operations/run-names.js";
 import { uniqueId } from "./runtime/guards.js";
 import { fromJSON, toJSON } from "./values/exact-json.js";
-import type { Judge } from "./checks/judge.js";
+import type { Judge } from "./warnings/judge.js";
 import { encodePassSignal } from "./operations/pass-signal.js";
 import type { Attributes, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
 import { checkSent, checkStart, encodeStored } from "./values/round-trip.js";

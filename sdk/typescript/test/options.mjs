@@ -12,7 +12,7 @@ import { Copy } from "../dist/src/workflows/copy.js";
 import { handlerOf } from "../dist/src/handlers/members.js";
 import { handle } from "../dist/src/deliveries/effects.js";
 import { enter, leave } from "../dist/src/runtime/guards.js";
-import { throwing } from "../dist/src/checks/judge.js";
+import { throwing } from "../dist/src/warnings/judge.js";
 import { Sessions } from "../dist/src/sessions.js";
 import { Transport } from "../dist/src/transport.js";
 import { Writes } from "../dist/src/host/effects.js";

@@ -10,8 +10,8 @@ import { describe, EdriError } from "../errors.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import { checkValue } from "../values/round-trip.js";
 import type { Attributes, Op } from "../types.js";
-import { throwing } from "../checks/judge.js";
-import { unsendable } from "../checks/refusals.js";
+import { throwing } from "../warnings/judge.js";
+import { unsendable } from "../warnings/refusals.js";
 
 const snapshotEvery = 100;
 

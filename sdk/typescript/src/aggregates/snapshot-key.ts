@@ -5,7 +5,7 @@ import type { Shared } from "./shared-parts.js";
 import type { Client } from "../client.js";
 import { describe, EdriError, hasCode } from "../errors.js";
 import { settingsOf } from "../connection/client-settings.js";
-import { warn } from "../checks/warnings.js";
+import { warn } from "../warnings/warnings.js";
 
 // A key also keeps this many snapshots of other code, until they are this many events old.
 const maxOthers = 3;

@@ -1,6 +1,6 @@
 // The workflow code of a run with older rules may pass some wrong options. Such a run finishes as it has begun.
 
-import type { Judge, Rule } from "./judge.js";
+import type { Judge, Rule } from "../warnings/judge.js";
 
 /** Refuses a value with which a call may still work. An older run uses the value as it is. */
 export function doubt(judge: Judge, message: string): void {

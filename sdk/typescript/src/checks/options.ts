@@ -1,7 +1,7 @@
 // The rules of the options that several calls share.
 
 import type { HandlerOptions } from "../handlers/definitions.js";
-import { type Judge, throwing } from "./judge.js";
+import { type Judge, throwing } from "../warnings/judge.js";
 import type { KeyLimits, Limits } from "../client/queues.js";
 import { doubt, lenient } from "./mistakes-stored.js";
 import { checkDefaults } from "./releases.js";
@@ -9,7 +9,7 @@ import * as is from "./rules.js";
 import { anything, condition, type Fields, listOf, nonEmpty, nullable, optional, type Rule, shape } from "./rules.js";
 import type { WorkflowOptions } from "../client/runs.js";
 import type * as types from "../types.js";
-import { silencedInProcess } from "./warnings.js";
+import { silencedInProcess } from "../warnings/warnings.js";
 import type { WorkOptions } from "../worker/work.js";
 import type { RetryPolicy, StepDefinition, Write } from "../workflows/definitions.js";
 

@@ -5,9 +5,9 @@
 
 import { type Duration, milliseconds } from "../values/duration.js";
 import { ExactNumber } from "../values/exact-json.js";
-import { type Judge, onConsole, type Rule, throwing } from "./judge.js";
+import { type Judge, onConsole, type Rule, throwing } from "../warnings/judge.js";
 import { doubt, lenient } from "./mistakes-stored.js";
-import { warnOnce } from "./warnings.js";
+import { warnOnce } from "../warnings/warnings.js";
 
 export type { Rule };
 

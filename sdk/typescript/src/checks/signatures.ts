@@ -3,7 +3,7 @@
 import type { TunnelOptions } from "../tunnels/caller-end.js";
 import type { Client } from "../client.js";
 import type * as context from "../workflows/context.js";
-import type { Judge } from "./judge.js";
+import type { Judge } from "../warnings/judge.js";
 import { lenient } from "./mistakes-stored.js";
 import * as o from "./options.js";
 import { duration, flag, integer, ms, run, schema, selector, signal, text } from "./options.js";

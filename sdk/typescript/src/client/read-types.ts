@@ -4,8 +4,8 @@ import { nameOf } from "../operations/event-types.js";
 import { refuseEmpty } from "../checks/rules.js";
 import type { Transport } from "../transport.js";
 import type { ReadQuery, Resume } from "../types.js";
-import type { WarningCode } from "../checks/warning-codes.js";
-import { warn } from "../checks/warnings.js";
+import type { WarningCode } from "../warnings/warning-codes.js";
+import { warn } from "../warnings/warnings.js";
 
 /** Yields the reasons why a read may return other events than its author expects. */
 function* optionWarnings(query: ReadQuery & Resume, types: string[]): Generator<[WarningCode, string], void> {

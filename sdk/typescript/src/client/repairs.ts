@@ -6,7 +6,7 @@ import { readEvents } from "../reader.js";
 import type { Sessions } from "../sessions.js";
 import { type Transport, Tries } from "../transport.js";
 import type { Recorded, Run } from "../types.js";
-import { warn } from "../checks/warnings.js";
+import { warn } from "../warnings/warnings.js";
 import { encodeRun, type Message } from "../wire.js";
 
 // A node may have a worker replay the run before it answers.

@@ -10,7 +10,7 @@ import { encodeLimits, type Queue } from "./queues.js";
 import { type Transport, Tries } from "../transport.js";
 import type { Attributes, Run, RunState } from "../types.js";
 import { checkSent } from "../values/round-trip.js";
-import { warn } from "../checks/warnings.js";
+import { warn } from "../warnings/warnings.js";
 import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "../wire.js";
 
 // A long wait for a run is made of several calls, so that a silent node is noticed.

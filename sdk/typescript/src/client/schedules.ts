@@ -1,11 +1,11 @@
 import { checkOps } from "../operations/event-types.js";
 import { hasCode } from "../errors.js";
-import type { Judge } from "../checks/judge.js";
+import type { Judge } from "../warnings/judge.js";
 import type { Sessions } from "../sessions.js";
 import type { Transport } from "../transport.js";
 import type { Schedule } from "../types.js";
-import { texts, type WarningCode } from "../checks/warning-codes.js";
-import { warn } from "../checks/warnings.js";
+import { texts, type WarningCode } from "../warnings/warning-codes.js";
+import { warn } from "../warnings/warnings.js";
 import { encodeEvent, encodeOp, encodeStart, encodeTime, type Message, nanoseconds } from "../wire.js";
 
 /** Creates a schedule, or replaces its spec. */

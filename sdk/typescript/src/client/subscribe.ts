@@ -10,8 +10,8 @@ import { refuseEmpty } from "../checks/rules.js";
 import type { Sessions } from "../sessions.js";
 import { type Transport, Tries } from "../transport.js";
 import type { Filter, SubscribeOptions, Target } from "../types.js";
-import type { WarningCode } from "../checks/warning-codes.js";
-import { warn } from "../checks/warnings.js";
+import type { WarningCode } from "../warnings/warning-codes.js";
+import { warn } from "../warnings/warnings.js";
 import { encodeTime, nanoseconds } from "../wire.js";
 
 type Config = Record<string, unknown> & { filter?: string; target?: StoredTarget };

@@ -1,6 +1,6 @@
 // Gives a worker the settings of its client, without making them public.
 
-import type { Judge } from "../checks/judge.js";
+import type { Judge } from "../warnings/judge.js";
 import type { Server } from "../server.js";
 import type { Sessions } from "../sessions.js";
 import type { Transport } from "../transport.js";

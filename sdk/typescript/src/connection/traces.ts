@@ -5,11 +5,11 @@
 import { createRequire } from "node:module";
 import process from "node:process";
 import { EdriError, Failure } from "../errors.js";
-import { type Judge, onConsole } from "../checks/judge.js";
+import { type Judge, onConsole } from "../warnings/judge.js";
 import { ownURL } from "../location.js";
 import type { Transport } from "../transport.js";
 import type { Delivery } from "../types.js";
-import { warn } from "../checks/warnings.js";
+import { warn } from "../warnings/warnings.js";
 import type { Message } from "../wire.js";
 
 /** Names a span, as the headers of W3C Trace Context do. */

@@ -5,13 +5,13 @@ import { withDefaultId } from "../operations/delayed.js";
 import { describe, Problem, Reject, Retry } from "../errors.js";
 import { Ids, type Keys } from "./effect-ids.js";
 import { toJSON } from "../values/exact-json.js";
-import { type Judge, throwing } from "../checks/judge.js";
+import { type Judge, throwing } from "../warnings/judge.js";
 import * as rules from "../checks/options.js";
 import { encodePassSignal } from "../operations/pass-signal.js";
 import { checked } from "../checks/rules.js";
 import { processing } from "../connection/traces.js";
 import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded, Reply } from "../types.js";
-import { isUnsendable, refusing } from "../checks/refusals.js";
+import { isUnsendable, refusing } from "../warnings/refusals.js";
 import { copyAttributes, encodeEvent, encodeOp, type Message, nanoseconds, problemType } from "../wire.js";
 
 const maxReasonLength = 8 << 10;

@@ -8,12 +8,12 @@ import { givesUp, handle, isDeliberate, reasonOf } from "../deliveries/effects.j
 import { Problem, Reject, Retry } from "../errors.js";
 import type { Subscriber } from "./definitions.js";
 import { toJSON } from "../values/exact-json.js";
-import { type Judge, throwing } from "../checks/judge.js";
+import { type Judge, throwing } from "../warnings/judge.js";
 import { checkLine, type Link } from "../host/link.js";
 import { type Middleware, wrapHandler } from "../deliveries/middleware.js";
 import { decode } from "../reader.js";
 import type { Delivery, Effect, Handler } from "../types.js";
-import { unsendable } from "../checks/refusals.js";
+import { unsendable } from "../warnings/refusals.js";
 import type { Message } from "../wire.js";
 import { onProgress } from "../deliveries/uploads.js";
 import type { Write } from "../workflows/definitions.js";

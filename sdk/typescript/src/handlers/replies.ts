@@ -2,13 +2,13 @@
 
 import type { Asked } from "./definitions.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
-import type { Judge } from "../checks/judge.js";
+import type { Judge } from "../warnings/judge.js";
 import * as rules from "../checks/options.js";
 import { checked, optional } from "../checks/rules.js";
 import type { Effect, Reply } from "../types.js";
 import { hasToJSON } from "../values/round-trip.js";
-import { refusing } from "../checks/refusals.js";
-import { warn, warnOnce } from "../checks/warnings.js";
+import { refusing } from "../warnings/refusals.js";
+import { warn, warnOnce } from "../warnings/warnings.js";
 import { encodeOp, type Message } from "../wire.js";
 
 /** The fields of effects and events that hold the program's data. */

@@ -4,12 +4,12 @@ import { checkOps } from "../operations/event-types.js";
 import { delayForCluster, dueTime } from "../operations/delayed.js";
 import { describe } from "../errors.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
-import { type Judge, throwing } from "../checks/judge.js";
+import { type Judge, throwing } from "../warnings/judge.js";
 import * as rules from "../checks/options.js";
 import { checked } from "../checks/rules.js";
 import type { NewEvent, StartOptions } from "../types.js";
 import { checkSent, checkStart } from "../values/round-trip.js";
-import { refusing } from "../checks/refusals.js";
+import { refusing } from "../warnings/refusals.js";
 import { copyAttributes, encodeData, encodeOp, type Message } from "../wire.js";
 import type { Write } from "../workflows/definitions.js";
 

@@ -15,7 +15,7 @@ import { type Closed, type FromThread, slots, type ToThread } from "./thread-mes
 import { httpError, type Server } from "../server.js";
 import { missingThread, startThread } from "../thread-start.js";
 import type { Message } from "../wire.js";
-import { unsendable } from "../checks/refusals.js";
+import { unsendable } from "../warnings/refusals.js";
 
 /** A line of the SDK has less than 8 MiB. This leaves room for its name and id. */
 export const maxLineBytes = (8 << 20) - 100;

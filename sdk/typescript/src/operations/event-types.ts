@@ -7,7 +7,7 @@ import { fromJSON, toJSON } from "../values/exact-json.js";
 import * as rules from "../checks/options.js";
 import { checked, shape, text } from "../checks/rules.js";
 import type { NewEvent, Recorded } from "../types.js";
-import { unsendable } from "../checks/refusals.js";
+import { unsendable } from "../warnings/refusals.js";
 
 /** A validator that follows Standard Schema (standardschema.dev), such as those of Zod, Valibot and ArkType. */
 export interface Schema<In = unknown, Out = In> {

@@ -1,7 +1,7 @@
 // The option passSignal of a start.
 
 import type { StartOptions } from "../types.js";
-import { unsendable } from "../checks/refusals.js";
+import { unsendable } from "../warnings/refusals.js";
 
 /** Returns the option as it is sent. Throws TypeError if the start's other options could lose the signal. */
 export function encodePassSignal({ passSignal, signal, id, conflict, reuse = "always", cause }: StartOptions): true | undefined {

@@ -14,7 +14,7 @@ import { tracking } from "./awaited-promises.js";
 import { isOwnFrame } from "../location.js";
 import type { Random } from "../workflows/random.js";
 import { isDeno, realProcess } from "./requirements.js";
-import type { WarningCode } from "../checks/warning-codes.js";
+import type { WarningCode } from "../warnings/warning-codes.js";
 
 export interface Guarded {
   readonly judge: { readonly toleratesMistakes?: boolean };

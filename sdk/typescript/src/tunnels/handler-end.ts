@@ -5,7 +5,7 @@ import { check, type Defined, type Messages, parse } from "../operations/event-t
 import { EdriError, Problem } from "../errors.js";
 import type { ServedConversation, TunnelCommitOptions } from "../handlers/definitions.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
-import type { Judge } from "../checks/judge.js";
+import type { Judge } from "../warnings/judge.js";
 import { checkLine } from "../host/link.js";
 import * as is from "../checks/rules.js";
 import type { Delivery } from "../types.js";

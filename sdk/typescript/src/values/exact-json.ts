@@ -1,6 +1,6 @@
 // JSON that never changes a value. JSON.parse rounds numbers, and JSON.stringify makes null of NaN and {} of a Map.
 
-import { unsendable } from "../checks/refusals.js";
+import { unsendable } from "../warnings/refusals.js";
 
 /**
  * A number that was read, is no integer, and that a `number` would round. It calculates as a number.

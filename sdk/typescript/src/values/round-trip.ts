@@ -1,9 +1,9 @@
 // Values that JSON holds, but gives back as another type. Types do not exist at run time, so nothing restores them.
 
 import { ExactNumber, fromJSON, toJSON } from "./exact-json.js";
-import { type Judge, onConsole } from "../checks/judge.js";
+import { type Judge, onConsole } from "../warnings/judge.js";
 import type { Start } from "../types.js";
-import { warn, warnOnce } from "../checks/warnings.js";
+import { warn, warnOnce } from "../warnings/warnings.js";
 
 interface Target {
   name: string;

@@ -10,7 +10,7 @@ import { type Duration, milliseconds } from "../values/duration.js";
 import { EdriError } from "../errors.js";
 import type { Subscriber } from "../handlers/definitions.js";
 import { judgeOfClient, settingsOf } from "../connection/client-settings.js";
-import type { Judge } from "../checks/judge.js";
+import type { Judge } from "../warnings/judge.js";
 import { Link, NoHost } from "../host/link.js";
 import { type Middleware, wrapHandler } from "../deliveries/middleware.js";
 import * as rules from "../checks/options.js";
@@ -22,7 +22,7 @@ import { limitsOf, startUp } from "./startup.js";
 import { Subscriptions } from "../handlers/subscriptions.js";
 import type { ClientOptions } from "../types.js";
 import { VERSION } from "../version.js";
-import { warn } from "../checks/warnings.js";
+import { warn } from "../warnings/warnings.js";
 import type { Message } from "../wire.js";
 import type { Step, Workflow } from "../workflows/definitions.js";
 

@@ -10,15 +10,15 @@ import { canceled, checkLength, encodeFailure, encodeValue, failureOf, shorten }
 import { type Guarded, isPlaying, placeOf } from "../runtime/guards.js";
 import { CopyInputs } from "../host/kept-inputs.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
-import type { Judge } from "../checks/judge.js";
+import type { Judge } from "../warnings/judge.js";
 import type { Link } from "../host/link.js";
 import { GlobalRandom, Random } from "./random.js";
 import { hasOlderRules, rulesThatAdopt } from "./rules-stored.js";
 import { Scope, type Waiter } from "./scope.js";
 import { checkSent, checkValue } from "../values/round-trip.js";
 import { Unfinished } from "./unfinished.js";
-import type { WarningCode } from "../checks/warning-codes.js";
-import { warnOnce } from "../checks/warnings.js";
+import type { WarningCode } from "../warnings/warning-codes.js";
+import { warnOnce } from "../warnings/warnings.js";
 import type { Message } from "../wire.js";
 
 const maxCommands = 10_000;

@@ -81,7 +81,7 @@ func (x *execution) retry(o runop.RetryPaused) ([]byte, error) {
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s is not paused", r.Name())
 	}
 	if !r.Is(rows.FlagBlocked) {
-		return nil, event.Errorf(event.CodeCheckFailed, "run %s was paused by request and not by a failure: resume it", r.Name())
+		return nil, r.NeedsResume()
 	}
 	if err := x.setPaused(r, workflows.KindResumed, false, o.Note, o.Details()); err != nil {
 		return nil, err

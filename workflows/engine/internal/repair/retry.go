@@ -28,6 +28,9 @@ func (p *planner) planRetry() error {
 	if r.Status == rows.StatusRunning && r.Is(rows.FlagBlocked) {
 		return p.planPaused(r)
 	}
+	if r.Status == rows.StatusRunning && r.Is(rows.FlagPaused) {
+		return r.NeedsResume()
+	}
 	if err := p.checkRetry(r); err != nil {
 		return err
 	}

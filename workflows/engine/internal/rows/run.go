@@ -308,3 +308,8 @@ func ParseRun(number uint64, row []byte) (*Run, error) {
 	r.Demanded = r.Demand()
 	return r, b.Done(ErrCorrupt, "run")
 }
+
+// NeedsResume is the refusal to retry a run that a person has paused. Such a run has no failure to retry.
+func (r *Run) NeedsResume() error {
+	return event.Errorf(event.CodeCheckFailed, "run %s was paused by request and not by a failure: resume it", r.Name())
+}
