@@ -100,7 +100,7 @@ func (b *bench) endWaits(ctx context.Context, kind waitKind, runs int) (_ time.D
 }
 
 // workflow completes only if it gets the payment of its own order.
-func (k waitKind) workflow() workflows.Defined {
+func (k waitKind) workflow() *workflows.Function[any, any] {
 	return workflows.Define("bench.collect", 1, func(ctx workflows.Context, _ any) (any, error) {
 		info := workflows.Info(ctx)
 		match := k.match(info.ID)

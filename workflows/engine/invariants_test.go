@@ -70,7 +70,7 @@ func (c *census) read() {
 	}
 	it.Close()
 	for key := range c.rows {
-		if len(key) > 9 && strings.IndexByte("tqvcuFP", key[0]) >= 0 {
+		if len(key) > 9 && (key[0] == rows.KindLook || strings.IndexByte("tqvcuFP", key[0]) >= 0) {
 			c.byRun[key[:9]] = append(c.byRun[key[:9]], key)
 		}
 	}
