@@ -137,17 +137,55 @@ func TestASnapshotThatCannotBeStoredNeverBlocksACommand(t *testing.T) {
 
 // A snapshot that came after the purge would bring the erased state back.
 func TestAnErasureDuringACommandLeavesNoSnapshot(t *testing.T) {
+	for name, fills := range map[string]int{"first": 1, "later": 2} {
+		t.Run(name, func(t *testing.T) {
+			b := setup(t)
+			b.must(b.c.CreateBucket(b.ctx, "accounts", client.BucketConfig{}))
+			b.fill("a", 100)
+			if fills > 1 {
+				b.execute("", deposit{1})
+				b.fill("b", 100)
+			}
+			b.beforeDecision(func() {
+				b.purge(b.revisionOf(stream) + 1)
+				_, _ = b.c.Bucket("accounts").Delete(b.ctx, stream, client.DeleteOptions{}) // there may be no key
+			})
+			b.execute("", deposit{1})
+			if key, err := b.c.ReadKey(b.ctx, "accounts", stream); event.CodeOf(err) != event.CodeNotFound {
+				t.Errorf("got the snapshot %s, %v", key.Value, err)
+			}
+		})
+	}
+}
+
+func TestACorrectionBeginsAtTheSnapshotThatStandsForDeletedEvents(t *testing.T) {
 	b := setup(t)
 	b.fill("a", 100)
 	b.execute("", deposit{1})
-	b.fill("b", 100)
-	b.beforeDecision(func() {
-		b.purge(202)
-		b.must(b.c.Bucket("accounts").Delete(b.ctx, stream, client.DeleteOptions{}))
-	})
-	b.execute("", deposit{1})
-	if key, err := b.c.ReadKey(b.ctx, "accounts", stream); event.CodeOf(err) != event.CodeNotFound {
-		t.Errorf("got the snapshot %s, %v", key.Value, err)
+	b.purge(101)
+	b.accounts.Evolve = func(a account, e any) account { return account{a.Balance + 2*e.(deposited).Cents} }
+	for round := range 3 {
+		b.fill(fmt.Sprint(round, "/"), 600)
+		b.execute("", deposit{1})
+	}
+	b.accounts = counting(new(int))
+	b.has(1904, 1904)
+}
+
+func TestAStateThatItsTagsWouldChangeGetsNoSnapshot(t *testing.T) {
+	type tagged struct {
+		Counts map[string]int `json:",omitempty"`
+		Sum    int            `json:"-"`
+	}
+	for want, state := range map[string]tagged{"omitzero": {Counts: map[string]int{}}, "field Sum": {Sum: 1}, "<nil>": {Counts: map[string]int{"a": 1}}} {
+		d := decider.Decider[[]*tagged, int, int]{
+			Events: []schema.Type{schema.Notification[int]("added")}, Snapshots: "sums",
+			Evolve: func([]*tagged, int) []*tagged { return []*tagged{&state} },
+			Decide: func(_ []*tagged, n int) ([]int, error) { return []int{n}, nil },
+		}
+		if _, err := d.Given().When(1); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
 	}
 }
 

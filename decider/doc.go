@@ -22,7 +22,7 @@
 //
 //	{"code": digest of the code, "shape": digest of the initial state, "revision": 100, "position": 4711, "state": ...,
 //	 "shared": ..., "ids": [{"id": ..., "digest": ..., "position": ...}, ...], "olderIds": position, or 0,
-//	 "others": [older snapshots of other code, the newest first]}
+//	 "others": [older snapshots, the newest first]}
 //
 // The list has the 1,000 most recent ids, the oldest first. olderIds is the position of the first id that has left it.
 // shared lists the places of the state that hold one object. Each language has its own form of code and shared.

@@ -3,6 +3,8 @@ package decider
 import (
 	"context"
 	"encoding/json"
+	"reflect"
+	"slices"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
@@ -24,7 +26,7 @@ type snapshot struct {
 }
 
 // starts returns the snapshots from which a load may begin, the best first. nil stands for the initial state.
-// So a snapshot of other code is used only if events before it were deleted.
+// So a snapshot of other code is used only if events before it were deleted, and then the oldest that works.
 func (d *Decider[S, C, E]) starts(key *snapshotKey) []*snapshot {
 	var own, others []*snapshot
 	for _, s := range key.snapshots {
@@ -34,6 +36,7 @@ func (d *Decider[S, C, E]) starts(key *snapshotKey) []*snapshot {
 			others = append(others, s)
 		}
 	}
+	slices.Reverse(others)
 	return append(append(own, nil), others...)
 }
 
@@ -75,6 +78,9 @@ func (a *aggregate[S]) saveDueSnapshot(ctx context.Context) {
 
 func (d *Decider[S, C, E]) encodeSnapshot(a *aggregate[S]) (*snapshot, error) {
 	state, err := marshal("the state for a snapshot", &a.State, lossless.SameType)
+	if err == nil {
+		err = checkOmitted(reflect.ValueOf(&a.State))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -65,26 +66,60 @@ func readSnapshotKey(ctx context.Context, c cluster, bucket, stream string) (k *
 func (k *snapshotKey) save(ctx context.Context, s snapshot) {
 	limited, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
+	if err := k.store(limited, s); err != nil && !isOutdated(err) && ctx.Err() == nil {
+		k.warn(err)
+	}
+}
+
+func (k *snapshotKey) store(ctx context.Context, s snapshot) error {
+	isWhole, err := k.hasFirstEvent(ctx)
+	if err != nil || !isWhole && k.revision == 0 { // the stream was erased after the load
+		return err
+	}
+	var bases []*snapshot
+	if !isWhole {
+		bases = k.bases(s.Code)
+	}
 	for _, other := range k.snapshots {
 		isRecent := other.Revision <= s.Revision && s.Revision-other.Revision < maxOthersAge
-		if other.Code != s.Code && isRecent && len(s.Others) < maxOthers {
+		if slices.Contains(bases, other) || other.Code != s.Code && isRecent && len(s.Others) < maxOthers {
 			s.Others = append(s.Others, other)
 		}
 	}
-	err := k.put(limited, s)
-	if causeOf(err) == event.CodeNotFound {
-		_, err = k.c.CreateBucket(limited, k.bucket, client.BucketConfig{})
-		if err == nil || causeOf(err) == event.CodeExists {
-			err = k.put(limited, s)
+	err = k.put(ctx, s)
+	switch causeOf(err) {
+	case event.CodeNotFound:
+		if _, err := k.c.CreateBucket(ctx, k.bucket, client.BucketConfig{}); err != nil && causeOf(err) != event.CodeExists {
+			return err
+		}
+	case event.CodeTooLarge:
+		s.Others = slices.DeleteFunc(bases, func(base *snapshot) bool { return base.Shape == s.Shape })
+	default:
+		return err
+	}
+	return k.put(ctx, s)
+}
+
+// bases returns the oldest snapshot of each shape, if the key has one of other code. They stand for the deleted events.
+func (k *snapshotKey) bases(code string) (oldest []*snapshot) {
+	if !slices.ContainsFunc(k.snapshots, func(s *snapshot) bool { return s.Code != code }) {
+		return nil
+	}
+	for i, s := range k.snapshots {
+		if !slices.ContainsFunc(k.snapshots[i+1:], func(older *snapshot) bool { return older.Shape == s.Shape }) {
+			oldest = append(oldest, s)
 		}
 	}
-	if causeOf(err) == event.CodeTooLarge && len(s.Others) > 0 {
-		s.Others = nil
-		err = k.put(limited, s)
+	return oldest
+}
+
+func (k *snapshotKey) hasFirstEvent(ctx context.Context) (bool, error) {
+	for e, err := range readEvents(ctx, k.c, client.Query{Stream: k.stream, Limit: 1, Consistency: client.Linearizable}, func(string) {}) {
+		if event.CodeOf(err) != event.CodeCompacted {
+			return e.Revision == 1, err
+		}
 	}
-	if err != nil && !isOutdated(err) && ctx.Err() == nil {
-		k.warn(err)
-	}
+	return false, nil
 }
 
 // put has no effect if the key has changed since the load, or the cluster was restored.

@@ -12,4 +12,26 @@ package compat_test
 //		changelog: "The flag `--ttl` is now `--expire`.",
 //		steps:     []edit{{"docs/guides/keys.md", "--ttl", "--expire"}},
 //	},
-var exceptions = []exception{}
+var exceptions = []exception{
+	{
+		page:      "guides/delivery/push-workflows.md",
+		typist:    "push",
+		failure:   "--from is required",
+		changelog: "`edri subscriptions create` needs `--from` if matching events are stored.",
+		steps:     []edit{{"docs/guides/delivery/push-workflows.md", "create orders --type order.placed", "create orders --from now --type order.placed"}},
+	},
+	{
+		page:      "guides/events/history.md",
+		typist:    "history",
+		failure:   "--from is required",
+		changelog: "`edri subscriptions create` needs `--from` if matching events are stored.",
+		steps:     []edit{{"docs/guides/events/history.md", "subscriptions create review", "subscriptions create review --from now"}},
+	},
+	{
+		page:      "guides/protocols/http-streaming.md",
+		typist:    "http",
+		failure:   "this worker would begin runs with the rules of edri 0.6",
+		changelog: "Nodes and hosts refuse a workflow worker that would begin runs with older rules.",
+		steps:     []edit{{"docs/guides/protocols/http-streaming.md", `{"worker":"curl","workflows"`, `{"worker":"curl","rules":7,"firstRules":7,"workflows"`}},
+	},
+}

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from collections import Counter
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from functools import reduce
@@ -57,6 +58,18 @@ class WithoutNode(unittest.TestCase):
     def test_a_value_that_would_arrive_changed_is_refused(self):
         notes = edri.Decider(Cart, add_item, lambda _, value: [Noted(value)], [Noted])
         self.assertRaises(TypeError, notes.given().when, datetime.now(timezone.utc))
+
+    def test_a_state_that_only_looks_equal_gets_no_snapshot(self):
+        @dataclass
+        class Stock:
+            counts: dict[str, int] = field(default_factory=dict)
+
+        def remember(stock, event):
+            stock.last = event.n
+            return stock
+
+        for change, evolve in (("Counter would become a dict", lambda *_: Stock(Counter("a"))), ("attribute last", remember)):
+            self.assertRaisesRegex(TypeError, change, edri.Decider(Stock, evolve, add_all, [Added], snapshots="stock").given().when, [1])
 
 
 class MutableCode(Case):
@@ -224,6 +237,18 @@ class Snapshots(Case):
         with self.fails("compacted"):
             edri.Decider(Cart, add_item, add_all, [Added], snapshots=self.name).execute(self.client, self.name, [1])
         self.assertEqual(self.client.get(self.name, bucket=self.name).value, old)
+
+    def test_a_correction_begins_at_the_snapshot_that_stands_for_deleted_events(self):
+        def execute(factor, count):
+            sums = edri.Decider(Tally, lambda tally, event: Tally(tally.sum + factor * event.n), add_all, [Added], snapshots=self.name)
+            return sums.execute(self.client, self.name, [1] * count).state.sum
+
+        for events in (100, 1):
+            execute(1, events)
+        self.purge(101)
+        for events in (600, 600, 1):
+            execute(2, events)
+        self.assertEqual(execute(3, 0), 100 + 3 * 1202)
 
     def test_a_snapshot_that_cannot_be_stored_never_blocks_a_command(self):
         self.client.create_bucket(self.name, max_value_bytes=10)

@@ -63,6 +63,8 @@ test("an event is stored as it was decided, or refused", async (t) => {
   await rejects(deciding({ until: new Date(0) }), /until: a Date would arrive as a string/);
   await rejects(deciding(5n), /bigint would arrive as a number/);
   const dated = eventType("added", { "~standard": { validate: (text: unknown) => ({ value: new Date(String(text)) }) } });
+  const anything = eventType("added", { "~standard": { validate: (value: unknown) => ({ value }) } });
+  await rejects(deciding({ until: new Date(0) }, [anything as never]), /until: a Date would arrive as a string/);
   deepEqual((await deciding(new Date(0), [dated as never])).state.items, [new Date(0)]);
 });
 
@@ -80,6 +82,7 @@ test("the options of a command", async (t) => {
 test("a restart uses the snapshot unless the code has changed", async (t) => {
   const file = `dist/test/${t.name}.mjs`;
   t.cleanups.push(() => rmSync(file));
+  const missingSource = { version: 3, sources: ["missing.ts"], names: [], mappings: range(10).map(() => "AAAA").join(";") };
   const run = (count: number, factor = 1) => {
     writeFileSync(
       file,
@@ -91,10 +94,11 @@ test("a restart uses the snapshot unless the code has changed", async (t) => {
       const client = new Client();
       const { state } = await sums.execute(client, "${t.name}", { type: "Add", length: Number(process.argv[2]) });
       console.log(state + " " + read);
-      await client.close();`,
+      await client.close();
+      //# sourceMappingURL=data:application/json;base64,${btoa(JSON.stringify(missingSource))}`,
     );
     let out = "";
-    const child = spawn("node", [file, String(count)], { stdio: ["ignore", "pipe", "inherit"] });
+    const child = spawn("node", ["--enable-source-maps", file, String(count)], { stdio: ["ignore", "pipe", "inherit"] });
     child.stdout.on("data", (bytes) => (out += String(bytes)));
     return new Promise<string>((resolve) => child.on("close", () => resolve(out.trim())));
   };
@@ -117,6 +121,16 @@ test("a snapshot of other code is used only if its events are gone", async (t) =
   deepEqual((await counted.execute(t.client, t.name, add(2))).state.items, [7, 1, 2]);
   await rejects(carts({ snapshots: bucket, initial: () => ({ items: [0] }) }).execute(t.client, t.name, add(1)), { code: "compacted" });
   deepEqual(await stored(), old);
+});
+
+test("a correction begins at the snapshot that stands for deleted events", async (t) => {
+  const evolves: ((sum: number) => number)[] = [(sum) => sum + 1, (sum) => sum + 2, (sum) => 1 + sum];
+  const execute = (version: number, count: number) =>
+    decider({ events: ["added"], initial: () => 0, evolve: evolves[version], decide: addAll, snapshots: t.name }).execute(t.client, t.name, ones(count));
+  for (const count of [100, 1]) await execute(0, count);
+  await purge(t.name, 101);
+  for (const count of [600, 600, 1]) await execute(1, count);
+  deepEqual((await execute(2, 0)).state, 1302);
 });
 
 test("a snapshot that cannot be stored never blocks a command", async (t) => {

@@ -20,7 +20,7 @@ export type Append = Extract<Op, { op: "append" }>;
 /** An event as a decider sees it. */
 export interface AggregateEvent {
   type: string;
-  /** Stored as JSON. A Date, a small bigint or a class instance is refused, unless the event's type has a schema. */
+  /** Stored as JSON. A Date, a small bigint or a class instance is refused, unless the schema of the event's type restores it. */
   data?: unknown;
 }
 
@@ -97,21 +97,26 @@ export class Loaded<State, Command, Event extends AggregateEvent> {
 
   /** Applies new events as a later load will see them. So no event is stored that a load would fail on. */
   async add(events: readonly Event[], attributes: Attributes): Promise<Append[]> {
-    const appends = events.map((event, i): Append => {
-      return { op: "append", stream: this.stream, expected: this.revision + i, event: { ...this.#encode(event), attributes } };
-    });
+    const appends: Append[] = [];
+    for (const event of events) {
+      const encoded = { ...(await this.#encode(event)), attributes };
+      appends.push({ op: "append", stream: this.stream, expected: this.revision + appends.length, event: encoded });
+    }
     await this.definition.guard.watch(async () => {
       for (const { event } of appends) await this.apply(event.type, copy(event.data));
     });
     return appends;
   }
 
-  #encode(event: Event): AggregateEvent {
+  async #encode(event: Event): Promise<AggregateEvent> {
     const { type, data } = event;
     const lost = Object.keys(event).find((name) => !["type", "data", "schema"].includes(name)); // an eventType adds its schema
     if (lost) throw new TypeError(`the member ${lost} of event "${type}" would not be stored: move it into the member data`);
     const known = this.#typeOf(type);
-    if (typeof known === "string" || !known?.schema) checkValue(data, `data of event ${type}`, throwing); // a schema may restore it
+    const what = `data of event ${type}`;
+    const hasSchema = typeof known === "object" && known.schema;
+    const restored = hasSchema ? await parse(known.schema, copy(data), what, ({ message }) => new EdriError("invalid", message)) : undefined;
+    checkValue(withoutRestored(data, restored), what, throwing);
     return { type, data: copy(data) };
   }
 
@@ -168,6 +173,14 @@ export class Loaded<State, Command, Event extends AggregateEvent> {
   #shape(): string {
     return digest(this.definition.initial() ?? null);
   }
+}
+
+/** Leaves out the parts of a value to which a schema has given their type back. */
+function withoutRestored(value: unknown, restored: unknown): unknown {
+  if (value?.constructor !== restored?.constructor) return value;
+  if (!Array.isArray(value) && value?.constructor !== Object) return null;
+  const parts = Object.entries(value).map(([name, part]) => [name, withoutRestored(part, (restored as Record<string, unknown>)[name])]);
+  return Object.fromEntries(parts);
 }
 
 /** Returns a value as its reader gets it. */

@@ -26,8 +26,8 @@ export async function load<State, Command, Event extends AggregateEvent>(
   const snapshots = key.snapshots.filter(({ revision }) => revision < last && revision <= until);
   const own = snapshots.filter(({ code }) => code === definition.code);
   let missing = 0;
-  // A snapshot of other code is used only if events before it were deleted.
-  for (const start of [...own, undefined, ...snapshots.filter((each) => !own.includes(each))]) {
+  // A snapshot of other code is used only if events before it were deleted, and then the oldest that works.
+  for (const start of [...own, undefined, ...snapshots.filter((each) => !own.includes(each)).reverse()]) {
     const aggregate = new Loaded(definition, stream, key.isUsable && until === Infinity ? key : undefined);
     if (start && !aggregate.restore(start)) continue;
     const saveBefore = savesAny || (!start && key.snapshots.length) ? last : 0;

@@ -1,6 +1,6 @@
 // The key with a stream's snapshots. The comment of Go's package decider has its form.
 
-import type { SavedIds } from "./command-ids.js";
+import { readQuietly, type SavedIds } from "./command-ids.js";
 import type { Shared } from "./shared-parts.js";
 import type { Client } from "../client.js";
 import { describe, EdriError, hasCode } from "../errors.js";
@@ -70,14 +70,8 @@ export class SnapshotKey {
 
   /** Stores a snapshot if it can. An event must follow the snapshot in its stream. */
   async save(snapshot: Snapshot): Promise<void> {
-    const isRecent = ({ revision }: Snapshot) => revision <= snapshot.revision && snapshot.revision - revision < maxOthersAge;
-    const others = this.snapshots.filter((each) => each.code !== snapshot.code && isRecent(each)).slice(0, maxOthers);
     try {
-      await this.#put(others.length ? { ...snapshot, others } : snapshot).catch(async (error: unknown) => {
-        if (hasCode(causeOf(error), "not_found")) await this.#createBucket();
-        else if (!hasCode(causeOf(error), "too_large") || !others.length) throw error;
-        await this.#put(snapshot);
-      });
+      await this.#store(snapshot);
     } catch (error) {
       if (!hasCode(causeOf(error), "revision_conflict", "epoch_changed")) this.warn(error);
     }
@@ -91,8 +85,35 @@ export class SnapshotKey {
     warn(settingsOf(this.client).judge, "snapshot-skipped", message, { once });
   }
 
+  async #store(snapshot: Snapshot): Promise<void> {
+    const isWhole = await this.#hasFirstEvent();
+    if (!isWhole && !this.#revision) return; // the stream was erased after the load
+    const ofOtherCode = this.snapshots.filter(({ code }) => code !== snapshot.code);
+    const isRecent = ({ revision }: Snapshot) => revision <= snapshot.revision && snapshot.revision - revision < maxOthersAge;
+    const recent = ofOtherCode.filter(isRecent).slice(0, maxOthers);
+    // The oldest snapshot of each shape stands for the deleted events.
+    const bases = ofOtherCode.length && !isWhole ? [...new Map(this.snapshots.map((each) => [each.shape, each])).values()] : [];
+    try {
+      await this.#put(snapshot, this.snapshots.filter((each) => recent.includes(each) || bases.includes(each)));
+    } catch (error) {
+      if (hasCode(causeOf(error), "not_found")) await this.#createBucket();
+      else if (!hasCode(causeOf(error), "too_large")) throw error;
+      await this.#put(snapshot, bases.filter(({ shape }) => shape !== snapshot.shape));
+    }
+  }
+
+  async #hasFirstEvent(): Promise<boolean> {
+    try {
+      for await (const { revision } of readQuietly(this.client, { stream: this.stream, limit: 1 })) return revision === 1;
+    } catch (error) {
+      if (!hasCode(error, "compacted")) throw error;
+    }
+    return false;
+  }
+
   /** Has no effect if the key has changed since the load, or the cluster was restored. */
-  async #put(value: Snapshot): Promise<void> {
+  async #put(snapshot: Snapshot, others: Snapshot[]): Promise<void> {
+    const value = others.length ? { ...snapshot, others } : snapshot;
     const { bucket, stream } = this;
     const last = await lastRevision(this.client, stream);
     if (this.isOutdated) return;

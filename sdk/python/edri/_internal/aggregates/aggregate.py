@@ -19,7 +19,7 @@ from ..values.type_hints import hints
 from .code_digest import code_digest
 from .command_ids import CommandIDs, digest_of
 from .mutation import InitialGuard
-from .shared_parts import find_shared, share_again
+from .shared_parts import find_hidden_change, find_shared, share_again
 from .snapshot_key import SnapshotKey
 
 S = TypeVar("S")
@@ -92,12 +92,12 @@ class Rules(Generic[S]):
     def starts(self, stream: str, snapshots: Sequence[Message]) -> Iterator[Aggregate[S]]:
         """Yields the states from which a load may begin, the best first.
 
-        So a snapshot of other code is used only if events before it were deleted.
+        So a snapshot of other code is used only if events before it were deleted, and then the oldest that works.
         """
         empty = self.new_aggregate(stream)
         yield from self._restored(stream, [each for each in snapshots if each.get("code") == self._code])
         yield empty
-        yield from self._restored(stream, [each for each in snapshots if each.get("code") != self._code])
+        yield from self._restored(stream, [each for each in reversed(snapshots) if each.get("code") != self._code])
 
     def _restored(self, stream: str, snapshots: Sequence[Message]) -> Iterator[Aggregate[S]]:
         for snapshot in snapshots:
@@ -166,8 +166,11 @@ class Rules(Generic[S]):
 
     def encode_snapshot(self, aggregate: Aggregate[S]) -> Message:
         json = self._encode_state(aggregate.state)
-        if from_plain(from_json(json), self._state_type()) != aggregate.state:
+        restored = from_plain(from_json(json), self._state_type())
+        if restored != aggregate.state:
             raise Unsendable("the state would change in a snapshot: use a dataclass, and annotate the result of evolve")
+        if change := find_hidden_change(aggregate.state, restored):
+            raise Unsendable(f"the state would change in a snapshot: {change}")
         place = {"revision": aggregate.revision, "position": aggregate.position}
         state = {"state": json, "shared": find_shared(aggregate.state)}
         return {"code": self._code, "shape": self._shape(), **place, **state, **aggregate._ids.encode()}

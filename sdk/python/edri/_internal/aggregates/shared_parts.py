@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections import deque
+from functools import cached_property
 from typing import Any
 
 from ..values.to_plain import is_model
@@ -63,6 +64,21 @@ def share_again(state: Any, shared: list[list[Path]]) -> Any:
     for path, first in shared:
         put(path, part_at(first)[1])
     return state
+
+
+def find_hidden_change(value: Any, restored: Any) -> str:
+    """Says how two values differ although they are equal, with the remedy, or returns ""."""
+    parts, restored_parts = _parts(value), dict(_parts(restored) or [])
+    if parts is None:
+        return ""
+    kind = type(value)
+    if kind is not type(restored):
+        return f"a {kind.__name__} would become a {type(restored).__name__}, so use that type"
+    for name, part in getattr(value, "__dict__", {}).items():
+        is_extra = name not in restored_parts and not isinstance(getattr(kind, name, None), cached_property)
+        if is_extra and getattr(restored, name, None) != part:
+            return f"{kind.__name__} would lose its attribute {name}, so make that a field"
+    return next(filter(None, (find_hidden_change(part, restored_parts.get(name, part)) for name, part in parts)), "")
 
 
 def _parts(value: Any) -> list[tuple[Any, Any]] | None:

@@ -9,6 +9,7 @@ from ..._errors import Error, OutcomeUnknown
 from ..._ops import CheckStream, Put
 from ..._values import Message
 from ..warnings.warn import warn
+from .command_ids import read_quietly
 
 # A key also keeps this many snapshots of other code, until they are this many events old.
 _MAX_OTHERS = 3
@@ -59,13 +60,8 @@ class SnapshotKey:
 
     async def save(self, snapshot: Message) -> None:
         """Stores a snapshot if it can. An event must follow the snapshot in its stream."""
-        others = [
-            each
-            for each in self.snapshots
-            if each.get("code") != snapshot["code"] and 0 <= snapshot["revision"] - each["revision"] < _MAX_OTHERS_AGE
-        ]
         try:
-            await self._put_or_shrink(snapshot, others[:_MAX_OTHERS])
+            await self._store(snapshot)
         except (Error, OutcomeUnknown) as error:
             if not isinstance(error, Error) or cause_of(error) not in ("revision_conflict", "epoch_changed"):
                 self.warn(error)
@@ -75,15 +71,30 @@ class SnapshotKey:
         text = "a decider cannot read or store the snapshot of stream %r in bucket %r, so its loads read more events: %s"
         warn("snapshot-skipped", text, self.stream, self.bucket, error, once=("snapshot", self.bucket, kind))
 
-    async def _put_or_shrink(self, snapshot: Message, others: list[Message]) -> None:
+    async def _store(self, snapshot: Message) -> None:
+        is_whole = await self._has_first_event()
+        if not is_whole and not self.revision:  # the stream was erased after the load
+            return
+        of_other_code = [each for each in self.snapshots if each.get("code") != snapshot["code"]]
+        recent = [each for each in of_other_code if 0 <= snapshot["revision"] - each["revision"] < _MAX_OTHERS_AGE][:_MAX_OTHERS]
+        # The oldest snapshot of each shape stands for the deleted events.
+        bases = list({each.get("shape"): each for each in self.snapshots}.values()) if of_other_code and not is_whole else []
         try:
-            await self._put({**snapshot, "others": others} if others else snapshot)
+            await self._put(snapshot, [each for each in self.snapshots if each in recent or each in bases])
         except Error as error:
             if cause_of(error) == "not_found":
                 await self._create_bucket()
-            elif cause_of(error) != "too_large" or not others:
+            elif cause_of(error) != "too_large":
                 raise
-            await self._put(snapshot)
+            await self._put(snapshot, [each for each in bases if each.get("shape") != snapshot["shape"]])
+
+    async def _has_first_event(self) -> bool:
+        try:
+            return [event.revision async for event in read_quietly(self.calls, {"stream": self.stream, "limit": 1}, [])] == [1]
+        except Error as error:
+            if error.code != "compacted":
+                raise
+            return False
 
     async def _create_bucket(self) -> None:
         """Client.create_bucket would replace the limits of a bucket that somebody has just created."""
@@ -93,8 +104,9 @@ class SnapshotKey:
             if error.code != "exists":
                 raise
 
-    async def _put(self, value: Message) -> None:
+    async def _put(self, snapshot: Message, others: list[Message]) -> None:
         """Has no effect if the key has changed since the load, or the cluster was restored."""
+        value = {**snapshot, "others": others} if others else snapshot
         check = CheckStream(self.stream, await last_revision(self.calls, self.stream))  # the client refuses it after a later restore
         if self.calls._transport.epochs.moves == self.moves:
             self.revision = await self.calls.commit(check, Put(self.stream, value, self.bucket, self.revision))
