@@ -149,7 +149,8 @@ func forEachOrder(ctx context.Context, c *client.Client, orders int, op func(ord
 		if err != nil {
 			return fmt.Errorf("%d runs have no event %s: %w", orders, kind, err)
 		}
-		if orders--; orders == 0 {
+		orders--
+		if orders == 0 {
 			return nil
 		}
 	}

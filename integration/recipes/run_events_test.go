@@ -18,7 +18,6 @@ import (
 
 func recordFailures(ctx context.Context, c *client.Client) error {
 	m, err := managers.New("failures", managers.Config{
-		Defaults:     "0.7",
 		Subscription: event.Subscription{StreamPrefix: "run/", OrderingKey: event.OrderByStream},
 	})
 	if err != nil {

@@ -258,7 +258,7 @@ var testLayers = map[string]string{
 	"consensus":               "MACHINES internal/node/... server", // to restore from an archive
 	"router/connector":        "timers",
 	"api":                     "client",
-	"cmd/edri":                "TOOLS gateway cmd/internal/...",
+	"cmd/edri":                "TOOLS gateway cmd/internal/... internal/virtual", // to begin runs with older rules
 	"client":                  "api core server",
 	"cmd/edri/internal/sqldb": "server", // to restore a backup
 	"server":                  "integration/line",

@@ -16,7 +16,7 @@ for line in sys.stdin:
         send("get" if "bucket" in data else "ack", {"id": delivery["id"], **data})
     elif value := message.get("value"):
         if value.get("noBucket"):
-            send("park", {"id": value["id"], "reason": "no such bucket"})
+            send("park", {"id": value["id"], "reason": "the bucket does not exist"})
         else:
             send("ack", {"id": value["id"]})
     elif "ping" in message:

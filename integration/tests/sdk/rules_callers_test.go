@@ -8,6 +8,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"html"
 	"io"
 	"net/http"
 	"net/url"
@@ -153,7 +154,7 @@ func sendHTTP(t *testing.T, server, request, contentType string) error {
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
 	if response.StatusCode >= http.StatusBadRequest {
-		return fmt.Errorf("%s: %s", response.Status, answer)
+		return fmt.Errorf("%s: %s", response.Status, html.UnescapeString(string(answer)))
 	}
 	return err
 }
@@ -208,7 +209,7 @@ var procedureCalls = map[string]string{
 	"start":     `Workflows/Start {"id": "NAME", "type": "VALUE", "conflict": "USE"}`,
 	"update":    `Workflows/Update {"id": "NAME", "updateId": "7", "name": "VALUE"}`,
 	"schedule": `Schedules/Create {"name": "NAME", "spec": {"cron": "VALUE",
-		"action": {"append": {"stream": "NAME", "event": {"specVersion": "1.0", "source": "/rules", "id": "NAME", "type": "due"}}}}}`,
+		"action": {"append": {"stream": "NAME", "event": {"specVersion": "1.0", "source": "/rules", "type": "due"}}}}}`,
 	"remind": `Schedules/AppendLater {"stream": "NAME", "at": "NANOSECONDS",
 		"event": {"specVersion": "1.0", "source": "/rules", "id": "NAME", "type": "due"}}`,
 }

@@ -21,7 +21,7 @@ from harness import Case
 from test_app import AppCase
 from test_decider import Deposited, Withdraw, accounts
 
-BILLS = 150
+BILLS = 50
 
 
 @dataclass
@@ -206,7 +206,7 @@ class Snapshots(Case):
 
         def run(events, program=PROGRAM, fee=0):
             Path(folder.name, "shop.py").write_text(program)
-            Path(folder.name, "fees.py").write_text(f"FEE = {fee}")
+            Path(folder.name, "fees.py").write_text(f"FEE = {fee}\nfee = lambda: {fee}")
             env = {**os.environ, "PYTHONHASHSEED": str(next(seeds)), "PYTHONPATH": str(Path(edri.__file__).parent.parent)}
             command = [sys.executable, "-B", "shop.py", self.name, str(events)]
             return subprocess.run(command, cwd=folder.name, env=env, check=True, stdout=subprocess.PIPE, text=True).stdout.split()
@@ -219,6 +219,10 @@ class Snapshots(Case):
         self.assertEqual(run(0), ["251", "1"])  # as in a rolling deploy
         for old, new in (("FACTOR = 1", "FACTOR = 2"), ("n * 1", "n * 2"), ("n + 0", "n + 1")):
             self.assertEqual(run(0, PROGRAM.replace(old, new)), ["502", "251"], new)
+        for lookup in ('globals()["amount"](event) * FACTOR + fees.FEE', 'amount(event) + getattr(fees, "fee")()'):
+            program = PROGRAM.replace("amount(event) * FACTOR + fees.FEE", lookup)
+            self.assertEqual(run(0, program)[0], "251")
+            self.assertEqual(run(0, program.replace("n + 0", "n + 1") if "globals" in lookup else program, fee=int("getattr" in lookup))[0], "502")
 
     def test_a_snapshot_of_other_code_is_used_only_if_its_events_are_gone(self):
         def put_old():

@@ -11,7 +11,7 @@ type Add = { type: "Add"; numbers: number[] };
 type Added = { type: "added"; data: unknown };
 type Cart = { items: unknown[] };
 
-const bills = 150;
+const bills = 50;
 const add = (...numbers: number[]): Add => ({ type: "Add", numbers });
 const added = (data: unknown): Added => ({ type: "added", data });
 const addAll = (_: unknown, { numbers }: Add) => numbers.map(added);

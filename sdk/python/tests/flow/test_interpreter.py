@@ -181,4 +181,5 @@ class Interpreter(unittest.TestCase):
     def test_no_other_module_reads_frames_or_bytecode(self):
         reads = r"""[."](f|tb|co|cr|ag|gi)_[a-z]+\b|__code__|_getframe|current_?frame|getrefcount|get_refer|(import|from) (dis|opcode)\b"""
         readers = {file.stem for file in Path(edri.__file__).parent.rglob("*.py") if re.search(reads, file.read_text())}
+        readers.remove("code_digest")  # no replay depends on it: a new digest only rebuilds a decider's snapshots
         self.assertEqual(readers, {"interpreter" + part for part in ("", "_bytecode", "_check", "_stored")})

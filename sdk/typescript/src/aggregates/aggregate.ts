@@ -114,8 +114,8 @@ export class Loaded<State, Command, Event extends AggregateEvent> {
     if (lost) throw new TypeError(`the member ${lost} of event "${type}" would not be stored: move it into the member data`);
     const known = this.#typeOf(type);
     const what = `data of event ${type}`;
-    const hasSchema = typeof known === "object" && known.schema;
-    const restored = hasSchema ? await parse(known.schema, copy(data), what, ({ message }) => new EdriError("invalid", message)) : undefined;
+    const schema = typeof known === "string" ? undefined : known?.schema;
+    const restored = schema ? await parse(schema, copy(data), what, ({ message }) => new EdriError("invalid", message)) : undefined;
     checkValue(withoutRestored(data, restored), what, throwing);
     return { type, data: copy(data) };
   }

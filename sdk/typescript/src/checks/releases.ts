@@ -1,6 +1,5 @@
 // Compares releases of edri: the release that a program declares, and the release of a node.
 
-import { EdriError } from "../errors.js";
 import { VERSION } from "../version.js";
 
 /** The release whose behavior every program has. */
@@ -10,10 +9,10 @@ export const oldestDefaults = "0.7";
 export function checkDefaults(declared: string): void {
   const option = `defaults ${JSON.stringify(declared.slice(0, 20))}`;
   if (!/^\d{1,4}\.\d{1,4}$/.test(declared) || !isAtLeast(declared, oldestDefaults)) {
-    throw new EdriError("invalid", `${option} is not supported: every program has the behavior of ${oldestDefaults}, so remove the option`);
+    throw new TypeError(`${option} is not supported: every program has the behavior of ${oldestDefaults}, so remove the option`);
   }
   if (!isAtLeast(VERSION, declared)) {
-    throw new EdriError("invalid", `${option} needs edri ${declared} or later, but this is edri ${VERSION}: upgrade edri`);
+    throw new TypeError(`${option} needs edri ${declared} or later, but this is edri ${VERSION}: upgrade edri`);
   }
 }
 

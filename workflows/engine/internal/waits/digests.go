@@ -100,7 +100,8 @@ func (d *digests) fill(v *core.View, b *block, q log.Query, end event.Position, 
 			d.size++
 		}
 		b.through = rec.Position
-		if *budget -= costOf(&rec); *budget <= 0 {
+		*budget -= costOf(&rec)
+		if *budget <= 0 {
 			return nil
 		}
 	}

@@ -23,6 +23,8 @@ _MAX_DEPTH = 40
 _ADDRESS = re.compile(r"0x[0-9a-fA-F]+")
 # Methods, properties, partials and decorators keep a function and its arguments in these attributes.
 _WRAPPED = ("__wrapped__", "__func__", "__self__", "fget", "fset", "func", "args", "keywords", "dispatcher")
+# Stands for the names that code computes when it runs, as in getattr(handlers, "on_" + kind).
+_ANY_FUNCTION = "*"
 
 
 def code_digest(functions: Sequence[Any], classes: Sequence[Any], *more: object) -> str:
@@ -101,12 +103,17 @@ class _Code:
             with suppress(ValueError):  # it is empty
                 cells.append(cell.cell_contents)
         named = {each.argval for each in instructions if each.opname in ("LOAD_GLOBAL", "LOAD_NAME")}
+        if "globals" in named:
+            named.add(_ANY_FUNCTION)
+        if named & {"getattr", "vars"} or "__dict__" in attributes:
+            attributes.add(_ANY_FUNCTION)
         self._note_names(function.__globals__, named, attributes)
         return [function.__code__, function.__defaults__, function.__kwdefaults__, cells, vars(function)]
 
     def _note_names(self, scope: dict[str, Any], names: set[str], attributes: set[str], modules: tuple[str, ...] = ()) -> None:
-        for name in names & scope.keys():
-            value = scope[name]
+        for name, value in list(scope.items()):
+            if name not in names and not (_ANY_FUNCTION in names and isinstance(value, FunctionType)):
+                continue
             self._note(name, value)
             if isinstance(value, ModuleType) and value.__name__ not in modules and self._is_own(value.__name__):
                 self._note_names(vars(value), attributes, attributes, (*modules, value.__name__))

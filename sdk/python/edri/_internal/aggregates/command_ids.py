@@ -82,14 +82,14 @@ class CommandIDs:
         return next((each for each in self.recent if each["id"] == id), None)
 
 
-def read_quietly(calls: Calls, query: Message, warnings: list[str]) -> AsyncGenerator[Recorded, None]:
+def read_quietly(calls: Calls, query: Message, warnings: list[str], limit: int | None = None) -> AsyncGenerator[Recorded, None]:
     """Collects the node's warnings about deleted events, instead of logging them."""
 
     def collect(_: str, mark: Message) -> None:
         if mark.get("warning"):
             warnings.append(mark["warning"])
 
-    return events_of(read_batches(calls._transport, query, None, "", on_mark=collect))
+    return events_of(read_batches(calls._transport, query, limit, "", on_mark=collect))
 
 
 def _id_of(attributes: Mapping[str, Any], position: int) -> Message:

@@ -74,6 +74,8 @@ def find_hidden_change(value: Any, restored: Any) -> str:
     kind = type(value)
     if kind is not type(restored):
         return f"a {kind.__name__} would become a {type(restored).__name__}, so use that type"
+    if isinstance(value, deque) and value.maxlen != restored.maxlen:
+        return "a deque would lose its maxlen, so use a list"
     for name, part in getattr(value, "__dict__", {}).items():
         is_extra = name not in restored_parts and not isinstance(getattr(kind, name, None), cached_property)
         if is_extra and getattr(restored, name, None) != part:

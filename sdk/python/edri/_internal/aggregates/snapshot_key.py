@@ -89,8 +89,9 @@ class SnapshotKey:
             await self._put(snapshot, [each for each in bases if each.get("shape") != snapshot["shape"]])
 
     async def _has_first_event(self) -> bool:
+        events = read_quietly(self.calls, {"stream": self.stream}, [], limit=1)
         try:
-            return [event.revision async for event in read_quietly(self.calls, {"stream": self.stream, "limit": 1}, [])] == [1]
+            return [event.revision async for event in events] == [1]
         except Error as error:
             if error.code != "compacted":
                 raise

@@ -69,7 +69,7 @@ class _Option:
         kind = annotation.removesuffix(" | None")
         self.rule, self.exact, self.default = rule_of(call, name, kind), _EXACT.get(kind), default
         self._name, self._title, self._kind = name, f"{name} of {call}", kind
-        self._is_condition = name in _CONDITIONS and (call not in _SENDING or name == "idempotency_key")
+        self._is_condition = name in _CONDITIONS and (call not in _SENDING or name == "idempotency_key" or default is _REQUIRED)
         self._takes_none = kind != annotation and (call, name) not in (("next_event", "match"), ("next_event", "filter"))
         selects = self._is_condition and name != "idempotency_key" and call not in _NOT_WIDENED
         self.narrows = default is not _REQUIRED and (selects or name == "expected")
