@@ -28,10 +28,6 @@ func in(session, sequence uint64, ops ...*edriv1.Op) *edriv1.Commit {
 
 func alone(ops ...*edriv1.Op) *edriv1.Commit { return &edriv1.Commit{Ops: ops} }
 
-func deleteProducer(name string) *edriv1.Op {
-	return &edriv1.Op{Op: &edriv1.Op_DeleteProducer{DeleteProducer: &edriv1.DeleteProducer{Name: name}}}
-}
-
 // registers is a small state machine: operation 16 puts a key, 17 does so and fails.
 type registers struct{}
 

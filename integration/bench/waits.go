@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -24,6 +23,8 @@ type waitKind struct {
 	match func(order string) workflows.Match
 	// after is true if the payments come first. The run then begins its wait after a signal, at its own start position.
 	after bool
+	// isShuffled is true if orders begin and end in a random sequence, and not in that of their ids.
+	isShuffled bool
 }
 
 func byOrderAndCurrency(order string) workflows.Match {
@@ -41,17 +42,20 @@ var waitKinds = []waitKind{
 
 // waits compares the processor time that a node needs to end many waits for events with that for a tenth of them.
 func (b *bench) waits(ctx context.Context) error {
-	for _, kind := range waitKinds {
-		few, err := b.endWaits(ctx, kind, fewWaits)
-		if err != nil {
-			return err
+	for _, isShuffled := range []bool{false, true} {
+		for _, kind := range waitKinds {
+			kind.isShuffled = isShuffled
+			few, err := b.endWaits(ctx, kind, fewWaits)
+			if err != nil {
+				return err
+			}
+			many, err := b.endWaits(ctx, kind, manyWaits)
+			if err != nil {
+				return err
+			}
+			fmt.Printf("waits, %s, shuffled %t: processor time %v for %d runs, %v for %d runs, ratio %.1f (goal: at most 12)\n",
+				kind.name, isShuffled, few, fewWaits, many, manyWaits, many.Seconds()/few.Seconds())
 		}
-		many, err := b.endWaits(ctx, kind, manyWaits)
-		if err != nil {
-			return err
-		}
-		fmt.Printf("waits, %s: processor time %v for %d runs, %v for %d runs, ratio %.1f (goal: at most 12)\n",
-			kind.name, few, fewWaits, many, manyWaits, many.Seconds()/few.Seconds())
 	}
 	return nil
 }
@@ -76,7 +80,7 @@ func (b *bench) endWaits(ctx context.Context, kind waitKind, runs int) (_ time.D
 		return 0, err
 	}
 	start := func(order string) client.Op { return client.StartRunOp(workflows.Start{ID: order, Type: flow.Name()}) }
-	if err := forEachOrder(ctx, w.client, runs, start, workflows.KindTimerSet); err != nil {
+	if err := kind.forEachOrder(ctx, w.client, runs, start, workflows.KindTimerSet); err != nil {
 		return 0, err
 	}
 	last := payOrder
@@ -84,7 +88,7 @@ func (b *bench) endWaits(ctx context.Context, kind waitKind, runs int) (_ time.D
 		last = func(order string) client.Op {
 			return client.SignalRunOp(client.RunID{ID: order}, workflows.Signal{Name: "shipped"})
 		}
-		if err := forEachOrder(ctx, w.client, runs, payOrder, ""); err != nil {
+		if err := kind.forEachOrder(ctx, w.client, runs, payOrder, ""); err != nil {
 			return 0, err
 		}
 	}
@@ -92,7 +96,7 @@ func (b *bench) endWaits(ctx context.Context, kind waitKind, runs int) (_ time.D
 	if err != nil {
 		return 0, err
 	}
-	if err := forEachOrder(ctx, w.client, runs, last, workflows.KindCompleted); err != nil {
+	if err := kind.forEachOrder(ctx, w.client, runs, last, workflows.KindCompleted); err != nil {
 		return 0, err
 	}
 	after, err := processorTime(node.Nodes()...)
@@ -128,13 +132,17 @@ func payOrder(order string) client.Op {
 	})
 }
 
-// forEachOrder commits an operation for each order, in a random sequence. If it gets a kind, it then waits until each run's
-// history has an event of that kind.
-func forEachOrder(ctx context.Context, c *client.Client, orders int, op func(order string) client.Op, kind string) error {
-	for numbers := range slices.Chunk(rand.Perm(orders), fillOps) {
+// forEachOrder commits an operation for each order. If it gets a kind, it then waits until each run's history has an
+// event of that kind.
+func (k waitKind) forEachOrder(ctx context.Context, c *client.Client, orders int, op func(order string) client.Op, kind string) error {
+	sequence := rand.Perm(orders)
+	if !k.isShuffled {
+		slices.Sort(sequence)
+	}
+	for numbers := range slices.Chunk(sequence, fillOps) {
 		ops := make([]client.Op, len(numbers))
 		for i, n := range numbers {
-			ops[i] = op("o" + strconv.Itoa(n))
+			ops[i] = op(fmt.Sprintf("o%05d", n))
 		}
 		if _, err := c.Commit(ctx, ops...); err != nil {
 			return err

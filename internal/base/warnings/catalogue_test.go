@@ -88,7 +88,7 @@ func TestReferenceOfWarnings(t *testing.T) {
 	for file, want := range map[string]string{
 		"internal/base/warnings/codes.go":                     goTable(t, usedIn(subjects, "go", "host", "cli", "gateway")),
 		"sdk/python/edri/_internal/warnings/warning_codes.py": pythonTable(usedIn(subjects, "python", "host")),
-		"sdk/typescript/src/warnings/warning-codes.ts":          typeScriptTable(usedIn(subjects, "typescript", "host")),
+		"sdk/typescript/src/warnings/warning-codes.ts":        typeScriptTable(usedIn(subjects, "typescript", "host")),
 		"docs/reference/warnings.md":                          page(t, subjects),
 	} {
 		if got, _ := os.ReadFile(root + file); string(got) == want {
