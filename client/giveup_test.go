@@ -29,7 +29,7 @@ func (n *holdingNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	switch {
 	case r.URL.Path == rpcnames.ClusterStatusProcedure:
-		body, _ = proto.Marshal(&edriv1.StatusResponse{LeaderId: n.leader, Epoch: make([]byte, 16)})
+		body, _ = proto.Marshal(&edriv1.StatusResponse{Version: "0.8", LeaderId: n.leader, Epoch: make([]byte, 16)})
 	case n.held.Add(1) <= 4:
 		time.Sleep(time.Minute)
 		return nil, errors.New("connection reset")
@@ -79,7 +79,7 @@ func TestALongWaitOutlivesBrokenConnections(t *testing.T) {
 func TestAnIdleClientForgetsItsLastBrokenConnection(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	const giveUpAfter = 300 * time.Millisecond
+	const giveUpAfter = time.Second
 	cluster := newFakeCluster(t, 1)
 	var refuse atomic.Bool
 	var conn atomic.Pointer[context.Context]

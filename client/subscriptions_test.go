@@ -3,7 +3,6 @@ package client
 import (
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -33,7 +32,7 @@ func fullSubscription() event.Subscription {
 		Filter:      event.Filter{All: []event.Filter{{Exact: map[string]string{"type": "order.placed"}}, {Not: &event.Filter{Prefix: map[string]string{"source": "/test"}}}}},
 		OrderingKey: "/order/id", AckWait: time.Second, MaxDeliver: 3, Backoff: []time.Duration{time.Second, 0},
 		MaxInFlight: 4, MaxPending: 5, Priority: -6, DeadLetterStream: "dead", Description: "what it is for", Version: 7,
-		MaxHoldAge: time.Hour, MaxHoldBytes: 8 << 20, Stream: "account/17", StreamPrefix: "account/",
+		MaxHoldAge: time.Hour, MaxHoldBytes: 8 << 20, Stream: "account/17", StreamPrefix: "account/", OnLoss: event.OnLossAllow,
 	}
 }
 
@@ -49,9 +48,10 @@ func TestSubscriptionsTravelWhole(t *testing.T) {
 	_, err = c.CreateSubscription(ctx, want, managers.Start{})
 	wantCode(t, err, event.CodeExists)
 	changed := event.Subscription{Name: "sub"}
-	if err := c.Subscribe(ctx, changed, managers.Start{First: true}); err != nil {
+	if err := c.Subscribe(ctx, changed, managers.Start{Now: true}); err != nil {
 		t.Errorf("subscribe: %v", err)
 	}
+	changed.OnLoss = event.OnLossAlarm
 	if got, err := c.Subscription(ctx, "sub", Linearizable); err != nil || !reflect.DeepEqual(got.Subscription, changed) {
 		t.Errorf("got %+v, %v", got, err)
 	}
@@ -78,7 +78,7 @@ func TestSubscriptionsTravelWhole(t *testing.T) {
 	wantCode(t, err, event.CodeInvalid)
 
 	starts := cluster.router.creates
-	if len(starts) != 3 || starts[0].Start.GetPosition() != 9 || !starts[1].Start.GetNow() || !starts[2].Start.GetFirst() ||
+	if len(starts) != 3 || starts[0].Start.GetPosition() != 9 || !starts[1].Start.GetFirst() || !starts[2].Start.GetNow() ||
 		!starts[2].Ensure || starts[1].Ensure || cluster.router.seeks[0].Start.GetTime() != at.UnixNano() {
 		t.Errorf("sent %v and %v", starts, cluster.router.seeks)
 	}
@@ -194,15 +194,5 @@ func TestListsGoOverPages(t *testing.T) {
 	})
 	for _, err := range c.Subscriptions(ctx, "b", Stale) {
 		wantCode(t, err, event.CodeInternal) // a filter of a later version
-	}
-}
-
-func TestTheRefusalOfATargetByAnEarlierReleaseSaysWhatToDo(t *testing.T) {
-	t.Parallel()
-	for field, want := range map[string]string{"17": "upgrade all nodes", "170": "unknown field 170"} {
-		refusal := event.Errorf(event.CodeInvalid, "config: not a valid protobuf message: unknown field %s", field)
-		if err := explainUnknownSetting(refusal); event.CodeOf(err) != event.CodeInvalid || !strings.Contains(err.Error(), want) {
-			t.Errorf("field %s: got %v, want %q", field, err, want)
-		}
 	}
 }

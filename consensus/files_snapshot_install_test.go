@@ -22,8 +22,8 @@ import (
 func behind(t *testing.T, l *simLedger) *simCluster {
 	c := newSimCluster(t)
 	c.segmentBytes = 4 << 10 // the copy has sealed segments and an active one
-	// Below level 3 files stay as they are, to be compared.
-	c.tune = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = 2 }
+	// The files stay as they are, to be compared.
+	c.tune = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = plainLevel }
 	c.startAll()
 	c.eventually("all are ready", c.allReady)
 	session := c.openSession()
@@ -150,7 +150,11 @@ func (c *simCluster) crashDuringInstall(n int) (reached bool) {
 	c.Helper()
 	injector := fault.CrashAt(n)
 	died := make(chan struct{}, 1)
+	usual := c.tune
 	c.tune = func(name string, cfg *consensus.Config) {
+		if usual != nil {
+			usual(name, cfg)
+		}
 		if name == "n3" {
 			cfg.Seam = injector.Seam()
 			cfg.Fatal = func(_ int, err error) {
@@ -169,7 +173,7 @@ func (c *simCluster) crashDuringInstall(n int) (reached bool) {
 		_ = c.node("n3").Abandon()
 		c.forget("n3")
 	}
-	c.tune = nil
+	c.tune = usual
 	return injector.Fired()
 }
 

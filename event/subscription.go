@@ -73,8 +73,8 @@ type Subscription struct {
 	// cannot have a relative time. The cluster checks its syntax.
 	Where string
 	// OnLoss says whether it raises an alarm if retention deletes events that the subscription still needs: OnLossAlarm
-	// or OnLossAllow. If it is empty, there is an alarm only if MaxHoldAge and MaxHoldBytes have their defaults. A
-	// program with the defaults of 0.7 gets OnLossAlarm instead.
+	// or OnLossAllow. The default is OnLossAlarm. It is empty in a subscription that nobody has defined since an upgrade
+	// from 0.7.0 or earlier. There is then an alarm only if MaxHoldAge and MaxHoldBytes have their defaults.
 	OnLoss string
 }
 
@@ -141,7 +141,7 @@ func (s *Subscription) Fields() []SubscriptionField {
 		numberField("version", &s.Version, 1, math.MaxUint32,
 			"version number of these settings; a program that declares a lower version is rejected"),
 		textField("on_loss", &s.OnLoss, checkOnLoss,
-			"if retention deletes unhandled events, raise an alarm (alarm) or only list the loss (allow); by default, an alarm if both hold limits have their defaults"),
+			"if retention deletes unhandled events, raise an alarm (alarm) or only list the loss (allow); the default is alarm"),
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
@@ -34,7 +33,6 @@ func newLinkedStage(t testing.TB, subscriptions ...string) *stage {
 
 func (s *stage) link(subscriptions ...string) {
 	s.Helper()
-	s.Apply(core.FeatureCommit(feature.ForwardedRequests, 0))
 	for _, name := range subscriptions {
 		s.Must(createLinked(name, &edriv1.SubscriptionConfig{Filter: `{"prefix":{"type":"te"}}`, MaxDeliver: 100, AckWait: int64(2 * time.Second), Backoff: []int64{int64(time.Second)}}))
 		s.run()
@@ -274,6 +272,8 @@ func TestARequestStaysWithAHandlerThatNamesItsType(t *testing.T) {
 	c := s.join("clerks", "c", 5)
 	a.claims(delivered, "exists")
 	a.claims(begun, "")
+	a.declines(delivered)
+	s.wait(asideTime + leaseTick)
 	p := s.ask("q", time.Minute)
 	a.gets("")
 	c.gets("2 3")
@@ -284,11 +284,9 @@ func TestARequestStaysWithAHandlerThatNamesItsType(t *testing.T) {
 func TestARequestThatItsClusterGaveUpDoesNotWaitForOtherLinks(t *testing.T) {
 	t.Parallel()
 	s := newLinkedStage(t, shared, forward.Ask("down"))
-	s.subscribe("audit", &edriv1.SubscriptionConfig{})
-	a, audit := s.carrierTo(shared, siteA, 1), s.join("audit", "c", 1)
+	a := s.carrierTo(shared, siteA, 1)
 	p := s.ask("q", time.Minute)
 	a.claims(p, "")
-	audit.says(p, edriv1.Settle_PARK)
 	s.expectResponse(p, "open")
 	a.says(p, edriv1.Settle_PARK)
 	s.expectResponse(p, answerType)

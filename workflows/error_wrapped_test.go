@@ -42,7 +42,7 @@ func judging(judge func(error) bool) workflows.Defined {
 
 func TestErrorsIsFindsAWrappedError(t *testing.T) {
 	flow := judging(func(err error) bool { return errors.Is(err, errNoCustomer) && !errors.Is(err, errNoProduct) })
-	withBothDefaults(t, func(w *world, _ bool) {
+	withOldAndNewRuns(t, func(w *world, _ bool) {
 		for _, of := range []string{"step", "child"} {
 			w.start("flow", of, of)
 			if !completed[bool](w, of) {
@@ -57,9 +57,9 @@ func TestErrorsIsFindsAWrappedError(t *testing.T) {
 	}, flow, wrappingChild)
 }
 
-// An older worker records no wrapped errors, and ignores those that a child's newer worker has recorded.
+// An earlier release recorded no wrapped errors, and ignored those that a child had recorded.
 func TestOlderFailuresMatchAsBefore(t *testing.T) {
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		for _, of := range []string{"step", "child"} {
 			w.start("flow", of, of)
 			w.wait(of)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -133,7 +134,7 @@ func TestARetryAsksAboutAnAtMostOnceStepOfAChild(t *testing.T) {
 func TestARetryKeepsTheDelayOfAChild(t *testing.T) {
 	s := newMendable()
 	clock := flowOf("clock", func(ctx workflows.Context) (string, error) { return workflows.Now(ctx).UTC().Format("15:04"), nil })
-	inWorld(t, func(w *world) {
+	inWorldOfRules5(t, func(w *world) {
 		s.fail(w)
 		time.Sleep(2 * time.Hour)
 		if got := s.ends(w, w.Retry("o"), map[string]int{"mail": 1}); got != "05:00" {
@@ -224,7 +225,7 @@ func TestARunThatARequestHasFailedIsRetried(t *testing.T) {
 
 func TestARunThatAFullQueueHasFailedIsRetried(t *testing.T) {
 	s := newMendable()
-	queued := workflows.StepOptions{Queue: workflows.NewQueue("bank", workflows.Limits{AtOnce: 1, MaxWaiting: 1})}
+	queued := workflows.StepOptions{Queue: testQueue("bank", workflows.Limits{AtOnce: 1, MaxWaiting: 1})}
 	order := flowOf("order", func(ctx workflows.Context) (string, error) { return s.pay(ctx, "charge", time.Hour, queued).Get(ctx) })
 	inWorld(t, func(w *world) {
 		for _, id := range []string{"holds", "waits"} {
@@ -254,13 +255,13 @@ func TestARetryIsRefusedAfterARefundThatIsNoCompensation(t *testing.T) {
 	}, parentOf("manual"), manual)
 }
 
-func TestRetriesKeepTheIDsOfAnOlderWorker(t *testing.T) {
+func TestRetriesKeepTheIDsOfAnOlderRun(t *testing.T) {
 	s := newMendable()
 	order := flowOf("order", func(ctx workflows.Context) (string, error) { return "", s.mail(ctx) })
-	inThisWorld(t, &world{flows: []workflows.Defined{order}, wrap: asLevelOne}, func(w *world) {
+	inThisWorld(t, &world{flows: []workflows.Defined{order}, rules: replayrules.EachInput}, func(w *world) {
 		w.start("order", "o", "")
 		w.wait("o")
-		w.wrap = nil
+		w.beginRunsWith(0)
 		w.crash()
 		if err := w.Retry("o"); err != nil {
 			t.Fatal(err)
@@ -307,7 +308,7 @@ func TestAResetPutsAttributesAndTheQueueKeyBack(t *testing.T) {
 		return "", err
 	}, workflows.Options{
 		Attributes: map[string]workflows.AttributeType{"desk": "string", "state": "string"},
-		Queue:      workflows.NewQueue("desks", workflows.Limits{AtOncePerKey: 1}), KeyAttribute: "desk",
+		Queue:      testQueue("desks", workflows.Limits{AtOncePerKey: 1}), KeyAttribute: "desk",
 	})
 	inWorld(t, func(w *world) {
 		early := map[string]any{"desk": "early"}

@@ -51,7 +51,7 @@ func (r *restorable) beginWork() {
 	r.says(exitOK, "kv put colour green")
 	r.says(exitOK, "events append --type reminder --stream reminders --deliver-at 2100-01-01")
 	r.says(exitOK, "schedule create jubilee --at 2100-01-01 --type party")
-	r.says(exitOK, "subscriptions create billing --type order")
+	r.says(exitOK, "subscriptions create billing --from now --type order")
 	r.says(exitOK, "events append --type order --stream order/1")
 	r.says(exitOK, "subscriptions consume billing --limit 1", "order/1")
 	r.says(exitOK, "events append --type order --stream order/2")
@@ -139,6 +139,17 @@ func TestTheArchiveOfEachLevelRestores(t *testing.T) {
 		}
 		r.restore("--archive " + place)
 		r.expectWork()
+	}
+}
+
+func TestARestoreSaysWhetherItHoldsTheLevel(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint32]string{
+		feature.Archive: fmt.Sprintf("The data has feature level %d.", feature.Floor),
+		feature.Newest:  fmt.Sprintf("already had feature level %d", feature.Newest),
+	} {
+		r := emptyMachine(t)
+		r.says(exitOK, r.restoreInto(t.TempDir(), "--hold-feature-level --archive "+goldenArchive(t, level)), want)
 	}
 }
 

@@ -29,16 +29,13 @@ type opened struct {
 
 func open(t *testing.T) *opened {
 	t.Parallel()
-	c, err := client.New(client.Config{Defaults: "0.7", Servers: []string{servertest.Node(t, nil)}})
+	c, err := client.New(client.Config{Servers: []string{servertest.Node(t, nil)}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
-	if _, err := c.EnsureBucket(ctx, accounts.Snapshots, client.BucketConfig{}); err != nil {
-		t.Fatal(err)
-	}
 	return &opened{t, c, ctx}
 }
 

@@ -37,7 +37,7 @@ type row struct {
 func rows() []row {
 	return []row{
 		searches(), pastValues(), filteredDeliveries(),
-		deliveries("deliveries"), streamChecks(), deciders(), recordedLosses(), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
+		deliveries("deliveries"), streamChecks(), deciders(), ledgers(), recordedLosses(), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
 		runsInGo(), runsInPython(), runsInTypeScript(), bulkRetries(), children(), spawnedRuns(), requestsOfRuns(), queues(),
 		riskyRepairs(), changedInputs(), cleanups(), openWork(), keptTunnels(), suspendedTunnels(), restartedAnswers(), keys(), readers(), sqlFiles(), exports(), outputs(),
 	}
@@ -56,7 +56,7 @@ func subscription(name, typ string) event.Subscription {
 }
 
 func (n *node) subscribe(s event.Subscription) {
-	must(n.CreateSubscription(n.ctx, s, managers.Start{}))
+	must(n.CreateSubscription(n.ctx, s, managers.Start{Now: true}))
 }
 
 // manage runs a manager of an existing subscription.
@@ -97,7 +97,7 @@ func deliveries(name string) row {
 			s.await("a dead letter", func() bool { return must(n.Subscription(s.ctx, billing, client.Linearizable)).Dead > 0 })
 			s.bank.answerAll()
 			must(n.SeekSubscription(s.ctx, billing, managers.Start{})) // the dead letter must keep its id even so
-			must(n.Redrive(s.ctx, billing))
+			must(n.RedriveAll(s.ctx, billing))
 		},
 		repeat: func(s *site, p *piece) {
 			must(s.SeekSubscription(s.ctx, billing, managers.Start{Position: p.after + 1}))
@@ -263,7 +263,6 @@ func suspendedTunnels() row {
 			return s.bank.count(next.name) > 0 && strings.HasPrefix(must(s.TunnelInfo(s.ctx, begun.tunnel)).Reason, "suspended")
 		})
 	}
-	r.senseless["upgrade"] = "the released level suspends no tunnel"
 	return r
 }
 

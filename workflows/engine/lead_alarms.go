@@ -12,7 +12,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/base/shell"
-	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
@@ -66,9 +65,6 @@ type pausedRun struct {
 type failingStep struct {
 	attempts uint64
 	since    int64 // when this leader first saw the step fail
-	// These are the step's name and error, for the alarm. They are needed at old feature levels, which do not store the
-	// failure (see ungroupedTroubles).
-	name, error string
 }
 
 // lasts reports whether the step has failed often enough, or for long enough, to raise an alarm.
@@ -119,7 +115,7 @@ func (t *troubles) step(n note.Step, now int64) {
 	if !known {
 		f.since = now
 	}
-	f.attempts, f.name, f.error = n.Attempt, n.Name, n.Error
+	f.attempts = n.Attempt
 	steps[n.Seq] = f
 }
 
@@ -197,7 +193,7 @@ func (d *dispatcher) checkAlarms(now int64) error {
 	}
 	v := d.node.View()
 	defer v.Close()
-	if err := errors.Join(d.failureTroubles(v, now, add), d.ungroupedTroubles(v, now, add), d.heldTroubles(v, now, add)); err != nil {
+	if err := errors.Join(d.failureTroubles(v, now, add), d.heldTroubles(v, now, add)); err != nil {
 		return err
 	}
 	if err := d.logPauses(v); err != nil {
@@ -241,16 +237,8 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 		}
 		waiting, workers := len(q.tasks)+overflows[of], len(q.workers)
 		subject := fmt.Sprintf("%s%s: version %d", troubleAlarm, of.Type, of.Version)
-		if of.rules >= replayrules.AllInputs {
-			subject += fmt.Sprintf(", replay rules %d", of.rules)
-		}
-		all := d.queues[pool{Workflow: of.Workflow}]
-		hasOlder := all != nil && len(all.workers) > workers
 		add(subject, q.tasks[0].number, waiting, func(run string) core.PrivateAlarm {
 			why := "no worker has this version: start one, or see " + shell.Edri("workflow versions", of.Type).String()
-			if hasOlder {
-				why = "they need a worker built with a newer edri release: start one"
-			}
 			if workers > 0 {
 				why = "its " + event.FormatCount(workers, "worker is", "workers are") + " full: start another"
 			}

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -91,7 +89,6 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o := setupOffice(t)
 	o.join("w", 10)
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	o.Apply(core.FeatureCommit(feature.RetryNow, 0))
 	entries := uint64(0)
 	fail := func(attempt int) {
 		o.mustStep("o-1", failRecordOf(1, attempt))
@@ -122,25 +119,6 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o.expectAlarm()
 }
 
-func TestAFailingStepWithoutARowIsAnAlarm(t *testing.T) {
-	t.Parallel()
-	o := setupOffice(t) // below feature.RetryNow
-	o.join("w", 10)
-	for _, id := range []string{"o-1", "o-2"} {
-		o.begin(&edriv1.StartRun{Id: id, Type: "order"})
-		o.mustStep(id, failRecordOf(1, 1))
-	}
-	o.expectAlarm()
-	o.pass(failedLong)
-	o.expectAlarm("workflow order: step charge has failed 1 time in run o-1/", `(2 steps affected); last error: refused: no "card"`)
-	equal(t, "alarms", len(o.alarms), 1)
-	o.Apply(core.FeatureCommit(feature.RetryNow, 0))
-	o.Must(terminateRun("o-1", ""))
-	o.expectAlarm("in run o-2/")
-	o.Must(terminateRun("o-2", ""))
-	o.expectAlarm()
-}
-
 func TestRunsWithoutAWorkerAreAnAlarm(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
@@ -154,19 +132,6 @@ func TestRunsWithoutAWorkerAreAnAlarm(t *testing.T) {
 	full.Heard(1)
 	o.settle()
 	o.expectAlarm()
-}
-
-func TestTheAlarmAsksForANewerWorkerOnlyIfAnOlderOneIsThere(t *testing.T) {
-	t.Parallel()
-	o := setupOffice(t)
-	o.Apply(core.FeatureCommit(feature.ReplayRules, 0))
-	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 1, Rules: 2, Busy: true}))
-	o.expectAlarm()
-	o.pass(unattendedLong)
-	o.expectAlarm("no worker has this version")
-	o.join("older", 1)
-	o.expectAlarm("a newer edri release")
 }
 
 // Of many workflows in trouble some are told by name.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -44,8 +43,8 @@ type demandOf struct {
 	rows.Demand
 }
 
-func (k demandOf) pool() pool {
-	return pool{workflows.Workflow{Type: k.typ, Version: k.Version}, k.Rules}
+func (k demandOf) workflow() workflows.Workflow {
+	return workflows.Workflow{Type: k.typ, Version: k.Version}
 }
 
 // overflow tracks the waiting runs of one queue that are not in memory.
@@ -89,7 +88,7 @@ func (d *dispatcher) loadReady(v *core.View) error {
 		n := note.OfRun(r)
 		d.overflows.count(n.Type, n.Demands, +1)
 		switch q := d.queueOf(&n); {
-		case n.Paused || v.Feature < feature.ReadyStamps:
+		case n.Paused:
 			d.add(n)
 		case len(q.overflow.suspects) < d.overflows.front:
 			q.overflow.suspects = append(q.overflow.suspects, d.add(n))
@@ -104,7 +103,9 @@ func (d *dispatcher) loadReady(v *core.View) error {
 	return err
 }
 
-func (d *dispatcher) queueOf(n *note.Run) *queue { return d.queue(demandOf{n.Type, n.Demands}.pool()) }
+func (d *dispatcher) queueOf(n *note.Run) *queue {
+	return d.queue(demandOf{n.Type, n.Demands}.workflow())
+}
 
 func (d *dispatcher) spill(q *queue, number uint64) {
 	d.overflows.used = true
@@ -114,7 +115,7 @@ func (d *dispatcher) spill(q *queue, number uint64) {
 // spills reports whether a changed run must wait for a worker on disk, because its queue in memory is or was full. If
 // so, it removes the run from memory, and remembers to load it later. The task is nil if the run is not in memory.
 func (d *dispatcher) spills(t *task, n *note.Run) bool {
-	if !n.Stamped || !n.Ready || t != nil && (t.holder != nil || t.until != 0 || !n.Unbegun) {
+	if !n.Ready || t != nil && (t.holder != nil || t.until != 0 || !n.Unbegun) {
 		return false
 	}
 	q := d.queueOf(n)
@@ -136,7 +137,7 @@ func (d *dispatcher) refill() (read bool, _ error) {
 			o.suspects[0] = nil
 			o.suspects = o.suspects[1:]
 		}
-		if o.isEmpty() || d.overflows.moving[of.Workflow] > 0 {
+		if o.isEmpty() || d.overflows.moving[of] > 0 {
 			continue
 		}
 		d.first(q) // drops tasks that no longer wait from the head of the queue
@@ -151,7 +152,7 @@ func (d *dispatcher) refill() (read bool, _ error) {
 	return read, nil
 }
 
-func (d *dispatcher) readOverflow(of pool, o *overflow) error {
+func (d *dispatcher) readOverflow(of workflows.Workflow, o *overflow) error {
 	if o.pass.IsEmpty() {
 		o.pass, o.next = o.next, rows.RunRange{}
 	}
@@ -160,7 +161,7 @@ func (d *dispatcher) readOverflow(of pool, o *overflow) error {
 	d.ticks.changed(tick)
 	d.versions.moves.changed(moveEvery)
 	return o.pass.TakeReady(v, d.overflows.piece(), func(r *rows.Run, stamp int64) {
-		if d.tasks[r.Number] != nil || r.Is(rows.FlagPaused) || string(r.Type) != of.Type || r.Version != of.Version || r.Needs() != of.rules {
+		if d.tasks[r.Number] != nil || r.Is(rows.FlagPaused) || string(r.Type) != of.Type || r.Version != of.Version {
 			return
 		}
 		t := d.add(note.OfRun(r))
@@ -196,7 +197,7 @@ func (d *dispatcher) countOverflows() map[demandOf]int {
 	}
 	counts := maps.Clone(d.overflows.counts)
 	for _, t := range d.tasks {
-		counts[demandOf{t.of.Type, rows.Demand{Ready: t.ready, Paused: t.paused, Unbegun: t.unbegun, Version: t.of.Version, Rules: t.rules}}]--
+		counts[demandOf{t.of.Type, rows.Demand{Ready: t.ready, Paused: t.paused, Unbegun: t.unbegun, Version: t.of.Version}}]--
 	}
 	maps.DeleteFunc(counts, func(_ demandOf, n int) bool { return n <= 0 })
 	return counts
@@ -204,11 +205,11 @@ func (d *dispatcher) countOverflows() map[demandOf]int {
 
 // waitingInOverflows counts, for each queue, the runs that wait for a worker but are only on disk. It
 // leaves out paused runs.
-func (d *dispatcher) waitingInOverflows() map[pool]int {
-	waiting := map[pool]int{}
+func (d *dispatcher) waitingInOverflows() map[workflows.Workflow]int {
+	waiting := map[workflows.Workflow]int{}
 	for of, n := range d.countOverflows() {
 		if !of.Paused {
-			waiting[of.pool()] += n
+			waiting[of.workflow()] += n
 		}
 	}
 	return waiting

@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -21,7 +20,7 @@ func (s *Session) takes(*task) bool { return s.credits > 0 }
 // room returns how many more steps the worker can execute at once. A result of -n means that n steps already wait for
 // their turn there.
 func (s *Session) room() int {
-	if s.load.Slots == 0 { // the worker has not reported its load yet, or is too old to report it
+	if s.load.Slots == 0 { // the worker has not reported its load yet
 		return math.MaxInt
 	}
 	// Assume one step for each assigned run that the worker's last report does not include.
@@ -85,7 +84,7 @@ func (d *dispatcher) balance() {
 		case room == 0 || s.credits == 0:
 		case s.load.Slots > 0:
 			free[s] = room
-		case len(s.held) == 0 && s.rules >= replayrules.AllInputs: // an older worker never reports its load
+		case len(s.held) == 0: // a worker of 0.7.0 reports its load only after its first run
 			free[s] = 1 // an idle worker can execute at least one step
 		}
 	}

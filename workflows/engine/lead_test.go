@@ -14,6 +14,9 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
@@ -28,7 +31,14 @@ type office struct {
 
 func setupOffice(t *testing.T) *office {
 	t.Helper()
+	return setupOfficeAt(t, feature.Floor)
+}
+
+// setupOfficeAt is for tests of how the entries of an older feature level are applied.
+func setupOfficeAt(t *testing.T, level uint32) *office {
+	t.Helper()
 	p, now := setup(t)
+	p.Apply(core.FeatureCommit(level, 0))
 	o := &office{plant: p, now: now}
 	o.elect()
 	return o
@@ -73,8 +83,9 @@ func (o *office) pass(d time.Duration) {
 // join makes a worker of "order" one of the leader's.
 func (o *office) join(name string, credits int, held ...workflows.Held) *Session {
 	o.Helper()
-	s, err := o.engine.Join(workflows.Worker{
+	s, err := o.engine.joinCurrent(workflows.Worker{
 		Name: name, Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: credits, Held: held,
+		Rules: replayrules.Defaults07,
 	})
 	if err != nil {
 		o.Fatalf("join: %v", err)
@@ -162,7 +173,7 @@ func TestWorkersGetWhatTheyKnow(t *testing.T) {
 	*o.now += int64(time.Second)
 	o.ring()
 	equal(t, "at its begin", o.told(a), "assign old@0 []+1")
-	if _, err := o.engine.Join(workflows.Worker{Name: "b"}); event.CodeOf(err) != event.CodeInvalid {
+	if _, err := o.engine.joinCurrent(workflows.Worker{Name: "b"}); event.CodeOf(err) != event.CodeInvalid {
 		t.Errorf("a worker that knows nothing: %v", err)
 	}
 }
@@ -467,7 +478,7 @@ func TestQueries(t *testing.T) {
 	if _, _, err := o.engine.Query(t.Context(), "o-1", number, "q", nil); event.CodeOf(err) != event.CodeNotLeader {
 		t.Errorf("where none leads: %v", err)
 	}
-	if _, err := o.engine.Join(workflows.Worker{}); event.CodeOf(err) != event.CodeNotLeader {
+	if _, err := o.engine.joinCurrent(workflows.Worker{}); event.CodeOf(err) != event.CodeNotLeader {
 		t.Errorf("join where none leads: %v", err)
 	}
 	equal(t, "holder where none leads", o.engine.Holder(number), "")
@@ -489,7 +500,7 @@ func TestOneLeaderAfterAnother(t *testing.T) {
 	o.d.close()
 	d := o.engine.lead(o.plant)
 	o.d = d
-	if _, err := o.engine.Join(workflows.Worker{Workflows: []workflows.Workflow{{Type: "order", Version: 1}}}); event.CodeOf(err) != event.CodeUnavailable {
+	if _, err := o.engine.joinCurrent(workflows.Worker{Workflows: []workflows.Workflow{{Type: "order", Version: 1}}}); event.CodeOf(err) != event.CodeUnavailable {
 		t.Errorf("join before it has loaded: %v", err)
 	}
 	o.begin(&edriv1.StartRun{Id: "early", Type: "order"}) // in its view
@@ -572,7 +583,7 @@ func TestWorkersComeAndGo(t *testing.T) {
 // hand is a worker that leaves, now and then with the runs that it holds, and comes back.
 func (p *plant) hand(ctx context.Context, name int) {
 	for n := name; ctx.Err() == nil; n++ {
-		s, err := p.engine.Join(workflows.Worker{Name: fmt.Sprint(name), Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: 2})
+		s, err := p.engine.joinCurrent(workflows.Worker{Name: fmt.Sprint(name), Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: 2})
 		if err != nil {
 			time.Sleep(time.Millisecond)
 			continue
@@ -628,9 +639,14 @@ func (p *plant) finish(a *workflows.Assign) {
 type slowNode struct {
 	*plant
 	pending []func()
+	only    uint32 // unless 0, all other operations are committed at once
 }
 
 func (s *slowNode) Enqueue(op uint32, body []byte, done func(*event.Error)) {
+	if s.only != 0 && op != s.only {
+		s.plant.Enqueue(op, body, done)
+		return
+	}
 	s.pending = append(s.pending, func() { s.plant.Enqueue(op, body, done) })
 }
 
@@ -640,19 +656,20 @@ func TestWorkerLeavesAgainWhileItsLossIsNoted(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 1, Rules: replayrules.Defaults07, Busy: true}))
 	o.elect()
-	node := &slowNode{plant: o.plant}
+	node := &slowNode{plant: o.plant, only: ops.LoseRuns}
 	o.d.node = node
 	b := o.join("b", 9)
 	o.pass(adoptionTime)
-	a := o.join("a", 0, workflows.Held{Number: number})
+	a := o.join("a", 0, workflows.Held{Number: number, Advance: 1})
 	equal(t, "adopted", o.told(a), "")
 	a.Leave(false)
 	node.pending[0]()
 	equal(t, "when the first loss is noted", o.told(b), "")
 	o.pass(adoptionTime)
 	node.pending[1]()
-	equal(t, "when the second is", o.told(b), "assign o-1@0 [1:worker.lost 2:worker.lost]+1")
+	equal(t, "when the second is", o.told(b), "assign o-1@1 [1:worker.lost]+1")
 	equal(t, "losses", len(node.pending), 2)
 }
 

@@ -7,12 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
@@ -26,8 +25,12 @@ type lookbackScene struct {
 
 func setupLookbackScene(t *testing.T, before ...string) *lookbackScene {
 	t.Helper()
-	o := &lookbackScene{office: setupOffice(t)}
-	o.Apply(core.FeatureCommit(2, 0))
+	return setupLookbackSceneAt(t, feature.Floor, before...)
+}
+
+func setupLookbackSceneAt(t *testing.T, level uint32, before ...string) *lookbackScene {
+	t.Helper()
+	o := &lookbackScene{office: setupOfficeAt(t, level)}
 	o.news("too early")
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.start = uint64(o.run("o-1").History[0].Since)
@@ -215,7 +218,6 @@ func TestWaitsForEventsOfACategory(t *testing.T) {
 	t.Parallel()
 	for _, before := range []bool{true, false} {
 		o := &lookbackScene{office: setupOffice(t)}
-		o.Apply(core.FeatureCommit(3, 0))
 		o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 		add := func(stream, id string) { o.Must(appendEvent(stream, cloudEvent(id, "news", "", ""))) }
 		wait := awaitRecord(1, "news", "", "")
@@ -233,26 +235,5 @@ func TestWaitsForEventsOfACategory(t *testing.T) {
 		}
 		add("account/2", "late")
 		equal(t, "it has", o.got(), "found")
-	}
-	p, _ := setup(t)
-	wait := awaitAfter(1, "", 7)
-	wait.GetAwaitEvent().StreamPrefix = "a"
-	b, err := proto.Marshal(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{wait}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	equal(t, "level", levelOf(p.engine, b), 3)
-}
-
-// A cluster with nodes that do not know it refuses it where it enters.
-func TestWaitsForEventsFromBeforeNeedLevel2(t *testing.T) {
-	t.Parallel()
-	p, _ := setup(t)
-	for after, want := range map[uint64]uint32{0: 1, 7: 2} {
-		b, err := proto.Marshal(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{awaitAfter(1, "", after)}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		equal(t, fmt.Sprint("level of after ", after), levelOf(p.engine, b), want)
 	}
 }

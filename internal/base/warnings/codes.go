@@ -2,8 +2,6 @@
 
 package warnings
 
-import "github.com/edri-io/edri/internal/base/defaults"
-
 var (
 	ActionReplaced          = Warning{Code: "action-replaced"}
 	BucketNotCreated        = Warning{Code: "bucket-not-created"}
@@ -12,7 +10,6 @@ var (
 	ChangedValue            = Warning{Code: "changed-value"}
 	ChangedWait             = Warning{Code: "changed-wait"}
 	ContinuedDespiteError   = Warning{Code: "continued-despite-error"}
-	CronStepTooLarge        = Warning{Code: "cron-step-too-large", errorFrom: defaults.V07, Text: "a cron step exceeds its field, so the schedule fires more often: use an interval"}
 	CSVColumnType           = Warning{Code: "csv-column-type"}
 	CSVEncoding             = Warning{Code: "csv-encoding"}
 	CSVLayout               = Warning{Code: "csv-layout"}
@@ -25,7 +22,6 @@ var (
 	DoubtfulWhere           = Warning{Code: "doubtful-where"}
 	DroppedStepOption       = Warning{Code: "dropped-step-option"}
 	EarlierTunnelInput      = Warning{Code: "earlier-tunnel-input"}
-	EmptyValue              = Warning{Code: "empty-value", errorFrom: defaults.V07}
 	ErrorDetailsTooLarge    = Warning{Code: "error-details-too-large"}
 	ExportLacksFiles        = Warning{Code: "export-lacks-files"}
 	ExportMatchesNothing    = Warning{Code: "export-matches-nothing"}
@@ -41,16 +37,16 @@ var (
 	IncompletePurge         = Warning{Code: "incomplete-purge"}
 	JitterSkipsFires        = Warning{Code: "jitter-skips-fires"}
 	JSONColumnType          = Warning{Code: "json-column-type"}
-	LateWatch               = Warning{Code: "late-watch"}
 	ListIgnoresAt           = Warning{Code: "list-ignores-at"}
 	LiteralStar             = Warning{Code: "literal-star"}
-	LossyValue              = Warning{Code: "lossy-value", errorFrom: defaults.V07}
+	LossyValue              = Warning{Code: "lossy-value"}
 	QuerySetsCheckbox       = Warning{Code: "query-sets-checkbox"}
 	RepairRisk              = Warning{Code: "repair-risk"}
 	RetentionOverlap        = Warning{Code: "retention-overlap"}
 	ScheduleEnded           = Warning{Code: "schedule-ended"}
 	ScheduleLimitRestarts   = Warning{Code: "schedule-limit-restarts", Text: "the new limit does not count the fires so far"}
 	SignalLostInRace        = Warning{Code: "signal-lost-in-race"}
+	SnapshotSkipped         = Warning{Code: "snapshot-skipped"}
 	SpaceInType             = Warning{Code: "space-in-type"}
 	SQLDroppedFraction      = Warning{Code: "sql-dropped-fraction"}
 	SQLHiddenAlias          = Warning{Code: "sql-hidden-alias"}
@@ -71,12 +67,8 @@ var (
 	SubscriptionHasMembers  = Warning{Code: "subscription-has-members"}
 	TargetChanged           = Warning{Code: "target-changed"}
 	TunnelLosesEffects      = Warning{Code: "tunnel-loses-effects"}
-	TunnelPartialSummary    = Warning{Code: "tunnel-partial-summary"}
 	TunnelRandomID          = Warning{Code: "tunnel-random-id"}
-	TunnelReadsAhead        = Warning{Code: "tunnel-reads-ahead"}
-	TunnelRepeatsReplies    = Warning{Code: "tunnel-repeats-replies"}
 	TunnelReplyAfterCommit  = Warning{Code: "tunnel-reply-after-commit"}
-	TunnelReplyBeforeCommit = Warning{Code: "tunnel-reply-before-commit"}
 	UntrustedProxy          = Warning{Code: "untrusted-proxy"}
 	UnusedFormKey           = Warning{Code: "unused-form-key"}
 )

@@ -23,8 +23,6 @@ type Alarm struct {
 	Advice, Command string
 	// Warning is true if no node has raised it, as for dead letters.
 	Warning bool
-	// Retry is true if a retry of the workflow's paused runs ends the alarm, once its cause is fixed.
-	Retry bool
 }
 
 const (
@@ -60,7 +58,6 @@ var alarmKinds = []struct {
 	{regexp.MustCompile(`^workflow (.+?): [\d,]+ runs? (?:has|have|is|are) `), "failure", adviceToRepair, "edri workflow failures"},
 	{regexp.MustCompile(`^workflows `), "failure", adviceToRepair, "edri workflow failures"},
 	{regexp.MustCompile(`^workflow (.+?), version \d+: `), "workflow", "", "edri workflow versions"},
-	{regexp.MustCompile(`^workflow (.+?): step `), "workflow", "Fix the cause. The step is retried by itself.", ""},
 	{regexp.MustCompile(`^workflow (.+?): `), "workflow", adviceToRetry, ""},
 	{regexp.MustCompile(`^\S+ more workflows? `), "workflow", "", "edri workflow ls --failing"},
 	{regexp.MustCompile(`^queue (.+?): \S+ runs? `), "queue", "Raise its limits, or look at the runs that hold its permits.", "edri queues show"},
@@ -102,7 +99,7 @@ func alarmOf(text string) Alarm {
 		if found == nil {
 			continue
 		}
-		a := Alarm{Text: text, Kind: k.kind, Advice: k.advice, Command: k.command, Retry: k.advice == adviceToRetry}
+		a := Alarm{Text: text, Kind: k.kind, Advice: k.advice, Command: k.command}
 		if len(found) == 1 {
 			return a
 		}

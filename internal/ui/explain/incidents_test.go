@@ -41,14 +41,11 @@ var alarmsByIncident = map[string][]string{
 		`subscription "a" [has no free slot] for new tunnels`,
 		`subscription "a": [its target takes no events]`,
 		`subscription "a" skips 2 events [that its earlier filter selected]`,
-		`subscription "a": the event at position 4 [may have had two effect ids]`,
 		`subscription "a" [may have repeated the effects of a request]`,
 	},
 	"failing-runs": {
 		`workflow w: 5 runs have failed[. The first is] o/1, with the error: n1 has 0 MiB free`,
 		`workflows v, w: 5 runs have failed`,
-		`workflow w: step s has failed`,
-		`workflow w: [step attempts keep failing]`,
 		`workflow w, version 1: 2 [runs wait] for a worker`,
 		`2 [more workflow alarms are] about runs`,
 		`workflow w may be blocked by a missing permission: runs wait`,
@@ -65,7 +62,6 @@ var alarmsByIncident = map[string][]string{
 		`link hq is down: no route`,
 		`link hq has skipped 1 event [whose source and id]`,
 		`link "hq" [cannot forward the requests]`,
-		`link hq [takes requests to a cluster with feature level] 4`,
 	},
 	"refused-webhooks": {
 		`the gateway's route POST /x [refuses webhooks] with 401`,

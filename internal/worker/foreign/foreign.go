@@ -10,7 +10,7 @@ import (
 )
 
 // Attach, as the advance of a held run, says that the worker has attempts of the run but has lost its
-// machine. The leader assigns the run again. No run has this advance, so an older leader revokes the run.
+// machine. The leader assigns the run again. No run has this advance.
 const Attach = 1 << 63
 
 // JoinHeader, on a Deliver stream, asks the leader for an empty frame once the member has joined.
@@ -19,8 +19,8 @@ const JoinHeader = "Edri-Tell-Join"
 // InstanceHeader, on a Deliver stream, differs between two starts of a member's program.
 const InstanceHeader = "Edri-Instance"
 
-// EffectKeysHeader, on Deliver and Fetch, says that the member reads Delivery.effect_key. It is no field,
-// because older nodes refuse fields that they do not know.
+// EffectKeysHeader, on Deliver and Fetch, says that the member reads Delivery.effect_key. A leader of edri 0.7.0
+// sends the key only to such a member. Later leaders send it to all members, but refuse a Go SDK without this header.
 const EffectKeysHeader = "Edri-Effect-Keys"
 
 // Worker is a connection to an SDK. Its methods are safe for concurrent use.

@@ -5,9 +5,9 @@
 
 import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/promises";
 import { Batcher } from "./connection/batcher.js";
+import { pauseAfterConflict } from "./deliveries/conflicts.js";
 import { failure, handle, isDeliberate } from "./deliveries/effects.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
-import { hasDefaults } from "./defaults/judge.js";
 import { type Slot, Slots, stalled } from "./deliveries/slots.js";
 import { carryInStarts, traceOf } from "./connection/traces.js";
 import { type Transport, Tries } from "./transport.js";
@@ -65,6 +65,7 @@ export class Consumer<T> {
       }
       const limit = Math.min(slots.free, maxFetch);
       const request = { subscription: this.subscription, wait: nanoseconds(fetchMs), limit };
+      // A leader of 0.7.0, during a rolling upgrade, sends effect keys only with this header.
       const options = { tries: new Tries(Infinity, stop), waitMs: fetchMs, headers: { "Edri-Effect-Keys": "true" } };
       const { deliveries = [] } = await this.transport.call("Subscriptions/Fetch", request, options);
       for (const message of deliveries) slots.take((slot) => this.#deliver(message, slot));
@@ -86,16 +87,19 @@ export class Consumer<T> {
     const stopRenewing = this.#renew(held, Number(lease) / 1e6, time, (why) => {
       if (handling) this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt}: ${why.message}`, why);
       const leftMs = Math.max(0, time.began + this.timeoutMs - performance.now());
-      if (handling && hasDefaults(judge, "0.7")) slot.expectReturn(leftMs + this.timeoutMs);
+      if (handling) slot.expectReturn(leftMs + this.timeoutMs);
       lost.abort(why);
     });
     try {
-      const effects = await handle(this.subscription, this.handler, delivery, keys, judge).finally(() => {
-        handling = false;
-        slot.returned();
+      await this.#attempt(held, lost.signal, time, async (isRepeat) => {
+        if (isRepeat) delivery.event = decodeRecorded<T>(recorded); // the handler may have changed it
+        handling = true;
+        const effects = await handle(this.subscription, this.handler, delivery, keys, judge).finally(() => {
+          handling = false;
+          slot.returned();
+        });
+        return carryInStarts(effects, traceOf(delivery.event.attributes));
       });
-      const traced = carryInStarts(effects, traceOf(delivery.event.attributes), this.transport);
-      await this.#settle(held, Array.isArray(traced) ? traced : await traced);
     } catch (error) {
       if (!isDeliberate(error)) this.transport.warn(`edri: delivery ${effectId}: attempt ${attempt} failed`, error);
       // If this fails too, the end of the lease counts the attempt.
@@ -103,6 +107,26 @@ export class Consumer<T> {
     } finally {
       stopRenewing();
     }
+  }
+
+  /** Calls the handler and commits its effects. It does so again after a conflict on a decider's stream. */
+  async #attempt(held: Message, lost: AbortSignal, time: { began: number }, call: (isRepeat: boolean) => Promise<Message[]>): Promise<void> {
+    const firstBegan = time.began;
+    for (let isRepeat = false; ; isRepeat = true) {
+      const effects = await call(isRepeat);
+      try {
+        return await this.#settle(held, effects);
+      } catch (error) {
+        const pauseMs = pauseAfterConflict(effects, error, performance.now() - firstBegan, this.timeoutMs);
+        if (pauseMs === undefined || lost.aborted) throw error;
+        time.began = performance.now() + pauseMs;
+        await sleep(pauseMs);
+      }
+      if (lost.aborted || this.#stop.signal.aborted) break;
+    }
+    const request = { subscription: this.subscription, giveBack: [held] };
+    // If this fails, the end of the lease counts the attempt.
+    await this.transport.call("Subscriptions/Extend", request, { tries: new Tries(2 * renewMs) }).catch(() => {});
   }
 
   /** Throws if the cluster refuses the effects. */

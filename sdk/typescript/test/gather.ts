@@ -4,7 +4,7 @@ import { type Client, type Op, OutcomeUnknown } from "edri";
 import { type Case, control, range, take, test } from "./harness.js";
 
 function keyed(t: Case, client: Client, i: number, expected?: number) {
-  return client.append(t.name, t.event(i), { idempotencyKey: `${t.name}/${i}`, expected });
+  return client.append(t.name, t.event(i), { idempotencyKey: `${t.name}/${i}`, ...(expected !== undefined && { expected }) });
 }
 
 /** Starts transactions, keyed writes and plain writes. A transaction fails if it is executed twice. */
@@ -74,7 +74,7 @@ test("each gathered write has its own outcome", async (t) => {
   deepEqual(await data(t), [0, 1, 4]);
 });
 
-for (const plan of ["lose,502", "drop", "expire", "unsure", "deny", "lose,deny", "drop,deny", "missing", "lose,missing"]) {
+for (const plan of ["lose,502", "drop", "expire", "unsure", "deny", "lose,deny", "drop,deny"]) {
   for (const refused of [-1, 5]) {
     test(`faults change no outcome of gathered writes: ${plan}${refused < 0 ? "" : ", with a refusal"}`, async (t) => {
       await check(t, mixed(t, await t.faulty("CommitMany", plan), 12, refused), refused);

@@ -2,8 +2,7 @@ title: Values and options
 warnings:
   - code: lossy-value
     in: [go, python, typescript]
-    error: "0.7"
-    meaning: A part of a value would not arrive, such as a private field.
+    meaning: A part of a value would not arrive, such as a private field. That is an error, except in an [older run](compatibility/older-runs.md), and for an error's details in Go.
     remedy: Send the data in a type that JSON can hold. See [Values](sdk/values.md).
 
   - code: changed-value
@@ -11,17 +10,10 @@ warnings:
     meaning: A value may arrive in another form than you sent it, for example as a rounded number.
     remedy: Use a type that keeps the value, or silence the code if the receiver does not need the exact form.
 
-  - code: doubtful-option
-    in: [python, typescript]
-    error: "0.7"
-    meaning: An option has a value that the call ignores or misreads.
-    remedy: Pass the type that the message names.
-
-  - code: empty-value
-    in: [go, python, typescript, cli]
-    error: "0.7"
-    meaning: An empty value, such as an empty list of types, removes a condition, so the call would apply to everything.
-    remedy: Skip the call if the value is empty. To select everything, leave the option out.
+  - code: snapshot-skipped
+    in: [go, python, typescript]
+    meaning: A decider cannot read or store the [snapshot](../guides/events/long-lived-aggregates.md#keep-snapshots) of an aggregate. Commands still work, but their loads read more events.
+    remedy: Remove the cause that the warning names, such as a missing permission or a state that is too large. Until then, keep all events of the stream.
 
   - code: error-field-lost
     in: [python, typescript]

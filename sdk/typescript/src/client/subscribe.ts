@@ -6,16 +6,17 @@
 import { nameOf } from "../operations/event-types.js";
 import { EdriError, hasCode } from "../errors.js";
 import { toJSON } from "../values/exact-json.js";
-import { hasDefaults } from "../defaults/judge.js";
 import { refuseEmpty } from "../checks/rules.js";
 import type { Sessions } from "../sessions.js";
 import { type Transport, Tries } from "../transport.js";
 import type { Filter, SubscribeOptions, Target } from "../types.js";
-import type { WarningCode } from "../defaults/warning-codes.js";
-import { warn } from "../defaults/warnings.js";
+import type { WarningCode } from "../warnings/warning-codes.js";
+import { warn } from "../warnings/warnings.js";
 import { encodeTime, nanoseconds } from "../wire.js";
 
-type Config = Record<string, unknown> & { filter?: string; target?: Target };
+type Config = Record<string, unknown> & { filter?: string; target?: StoredTarget };
+
+type StoredTarget = Target & { sameWorkflow?: boolean };
 
 interface Subscription {
   config?: Config;
@@ -30,6 +31,7 @@ export class OrderingKeyBlocked extends EdriError {}
 const defaults: Config = {
   ackWait: nanoseconds(30_000),
   maxDeliver: 10,
+  onLoss: "alarm",
   backoff: [1000, 5000, 30_000, 60_000, 300_000].map(nanoseconds),
 };
 
@@ -37,25 +39,18 @@ export async function subscribe(
   transport: Transport,
   sessions: Sessions,
   name: string,
-  { types: givenTypes, typePrefix, start = "first", target: givenTarget, remove, ...options }: SubscribeOptions,
+  { types: givenTypes, typePrefix, target, start = defaultStart(target), remove, ...options }: SubscribeOptions,
 ): Promise<void> {
   if (givenTypes?.length === 0 && !typePrefix) refuseEmpty(transport.judge, "types in options of subscribe");
   const types = givenTypes ?? [];
-  const sameWorkflow = Boolean(givenTarget?.startWorkflow && givenTarget.signal) && hasDefaults(transport.judge, "0.7");
-  const target = sameWorkflow ? { ...givenTarget, sameWorkflow } : givenTarget;
   for (const setting of remove || []) {
     if (setting === "filter") options.filter ??= {};
     else options[setting] ??= "";
   }
-  const get = (): Promise<Subscription> =>
-    transport.call("Subscriptions/Get", { name, consistency: "CONSISTENCY_LINEARIZABLE" });
+  const get = (): Promise<Subscription> => transport.call("Subscriptions/Get", { name });
   const advise = (code: WarningCode, text: string) => warn(transport.judge, code, text, { headline: `subscription ${name} ${text}` });
-  const first =
-    typeof start === "string"
-      ? { [start]: true }
-      : start instanceof Date
-        ? { time: encodeTime(start) }
-        : { position: start };
+  // Only the procedure Create finds the position of a time, and checks that a missing start does no harm.
+  const needsCreate = start === undefined || start instanceof Date;
   const tries = new Tries(transport.timeoutMs);
   let found: Subscription;
   for (;;) {
@@ -77,8 +72,8 @@ export async function subscribe(
       filter: options.filter
         ? wholeFilter(options.filter, withTypes("", types.map(nameOf), typePrefix))
         : withTypes(was?.filter ?? "", types.map(nameOf), typePrefix),
-      where: (options.where ?? was?.where) || undefined, // an older node refuses even an empty field
-      onLoss: options.onLoss ?? was?.onLoss ?? (hasDefaults(transport.judge, "0.7") ? "alarm" : undefined),
+      where: options.where ?? was?.where,
+      onLoss: options.onLoss ?? was?.onLoss,
       streamPrefix: options.streamPrefix,
       orderingKey: options.orderingKey || (target?.signal ? target.runId : undefined),
       ackWait: nanoseconds(options.ackWaitMs),
@@ -86,16 +81,19 @@ export async function subscribe(
       backoff: options.backoffMs?.map(nanoseconds),
     };
     const same = (k: string) => toJSON(named[k] ?? defaults[k] ?? "") === toJSON(was?.[k] ?? (named[k] === 0 ? 0 : ""));
-    if (was && Object.keys(named).every(same) && (!target || targetText(target) === targetText(was.target))) break;
+    const changed = Object.keys(named).filter((k) => !same(k));
+    const keepsTarget = was !== undefined && (!target || isStored(target, was.target));
+    if (keepsTarget && changed.length === 0) break;
     // Without a target the cluster keeps the stored one, and its maker.
-    const createSubscription = { name, config: { ...was, ...named, target }, start: first, ensure: was !== undefined };
+    const createSubscription = { name, config: { ...was, ...named, target }, start: encodeStart(start), ensure: was !== undefined };
     try {
-      // A commit cannot start at a time.
-      if (start instanceof Date) await transport.call("Subscriptions/Create", createSubscription);
+      if (needsCreate) await transport.call("Subscriptions/Create", createSubscription);
       else await sessions.commit([{ createSubscription }]);
       found = await get().catch(() => ({})); // the write has taken effect
       break;
     } catch (error) {
+      // A worker needs no right to define a subscription if only the node's default for onLoss is missing.
+      if (hasCode(error, "denied") && keepsTarget && !options.onLoss && changed.every((k) => k === "onLoss")) break;
       const refusal = error instanceof EdriError && error.code === "check_failed" ? error.detail : "";
       if (refusal.includes("the ordering key of") && !found.members) {
         throw new OrderingKeyBlocked(
@@ -104,7 +102,7 @@ export async function subscribe(
             "until its pending and held events are finished, and then deploy the new key",
         );
       }
-      if (hasCode(error, "not_found") && start instanceof Date) return; // it was created, and deleted before the answer
+      if (hasCode(error, "not_found") && needsCreate) return; // it was created, and deleted before the answer
       if (!hasCode(error, "exists")) throw error;
       if (hidden) return advise("subscription-unreadable", "keeps its settings: the caller needs the right to read them");
       await transport.backOff(tries, new EdriError("unavailable", `subscription ${name} was changed at the same time`));
@@ -116,11 +114,10 @@ export async function subscribe(
   for (const setting of ["stream", "where", "filter"] as const) {
     if (!stored[setting] || options[setting] !== undefined) continue;
     if (setting === "filter" && conditions(JSON.parse(stored.filter ?? "{}") as Filter).length <= fromTypes) continue;
-    const removal = hasDefaults(transport.judge, "0.7") ? `remove: ["${setting}"]` : "an empty value";
     advise(
       "doubtful-subscription",
       `keeps its stored ${setting} ${stored[setting] as string}, and skips the events that do not match; ` +
-        `pass ${setting} to confirm it, or pass ${removal} to remove it`,
+        `pass ${setting} to confirm it, or pass remove: ["${setting}"] to remove it`,
     );
   }
 }
@@ -146,8 +143,7 @@ export async function waitHandled(transport: Transport, name: string, position: 
 
 /** Comes before a deletion. It ignores errors: a caller may delete a subscription that it cannot read. */
 export async function warnOfMembers(transport: Transport, name: string): Promise<void> {
-  const request = { name, consistency: "CONSISTENCY_LINEARIZABLE" };
-  const found = await transport.call("Subscriptions/Get", request, { tries: new Tries(2000) }).catch(() => undefined);
+  const found = await transport.call("Subscriptions/Get", { name }, { tries: new Tries(2000) }).catch(() => undefined);
   if (!found?.members || found.config.target) return;
   const risk = "if their program creates it again, it may handle all events again";
   warn(transport.judge, "subscription-has-members", risk, { headline: `deleting subscription ${name}, which has members` });
@@ -161,10 +157,26 @@ function givenSettings(options: SubscribeOptions): Config {
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
 }
 
+/** A target acts on events without any code of the program, so the caller must choose whether it gets the stored events. */
+function defaultStart(target: Target = {}): "first" | undefined {
+  return Object.values(target).some(Boolean) ? undefined : "first";
+}
+
+function encodeStart(start: SubscribeOptions["start"]): object | undefined {
+  if (start === undefined) return undefined;
+  if (typeof start === "string") return { [start]: true };
+  return start instanceof Date ? { time: encodeTime(start) } : { position: start };
+}
+
+/** A stored target that signals runs may lack sameWorkflow. The node sets that flag when the target is written. */
+function isStored(target: Target, stored: StoredTarget = {}): boolean {
+  const lacksFlag = stored.startWorkflow && stored.signal && !stored.sameWorkflow;
+  return !lacksFlag && targetText(target) === targetText(stored);
+}
+
 /** Returns a text that is the same for targets that do the same. */
-function targetText(target: Target & { sameWorkflow?: boolean } = {}): string {
-  const { push, secret, binary, headers, startWorkflow, signal, runId, sameWorkflow } = target;
-  return toJSON([push, secret, binary, headers, startWorkflow, signal, runId, sameWorkflow].map((value) => value || ""));
+function targetText({ push, secret, binary, headers, startWorkflow, signal, runId }: Target): string {
+  return toJSON([push, secret, binary, headers, startWorkflow, signal, runId].map((value) => value || ""));
 }
 
 /** Returns a filter that selects these types, and keeps its other conditions. */

@@ -14,9 +14,10 @@ import { tracking } from "./awaited-promises.js";
 import { isOwnFrame } from "../location.js";
 import type { Random } from "../workflows/random.js";
 import { isDeno, realProcess } from "./requirements.js";
-import type { WarningCode } from "../defaults/warning-codes.js";
+import type { WarningCode } from "../warnings/warning-codes.js";
 
 export interface Guarded {
+  readonly judge: { readonly toleratesMistakes?: boolean };
   /** The run notes which of its promises the code waits for. See awaited-promises.ts. */
   readonly tracksInterest: boolean;
   readonly unfinished: {
@@ -220,6 +221,10 @@ export function deepTypeError(message: string): TypeError {
   const error = new TypeError(message);
   stacks.stackTraceLimit = limit;
   return error;
+}
+
+export function playsOlderRun(): boolean {
+  return playing?.judge.toleratesMistakes ?? false;
 }
 
 export function isPlaying(copy: Guarded): boolean {

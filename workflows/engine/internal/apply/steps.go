@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
 // complete executes complete_step, by which a person sets the result of a step. It resumes a run that failed steps have
@@ -74,14 +75,15 @@ func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 		n.Again = o.Do == runop.DoSetTimer
 		if n.Again || blocks {
 			n.Attempt = jsonread.NumberOf(o.Data, "attempt")
-			n.Name, n.Error = history.CutText(jsonread.Member(o.Data, "name").Text()), history.CutText(history.ErrorText(jsonread.Member(o.Data, "error").Raw))
 		}
 	default:
 		return nil
 	}
 	x.tx.Note(n)
 	if n.Again || blocks {
-		failures.PutFailing(x.tx, r, failures.FailingStep{Seq: n.Seq, Name: n.Name, Attempts: n.Attempt, Error: n.Error})
+		name := history.CutText(jsonread.Member(o.Data, "name").Text())
+		failure := history.CutText(history.ErrorText(jsonread.Member(o.Data, "error").Raw))
+		failures.PutFailing(x.tx, r, failures.FailingStep{Seq: n.Seq, Name: name, Attempts: n.Attempt, Error: failure})
 		return nil
 	}
 	return failures.DropFailing(x.tx, r, n.Seq)
@@ -124,7 +126,7 @@ func (x *execution) retryStep(o runop.RetryStep) ([]byte, error) {
 		if timer == nil {
 			continue // The step is running, or it has paused the run.
 		}
-		if err := cmp.Or(x.timers.Cancel(timer), timerFired(x.tx, r, r.Number, seq)); err != nil {
+		if err := cmp.Or(x.timers.Cancel(timer), runtimers.StepFired(x.tx, r, r.Number, seq)); err != nil {
 			return nil, err
 		}
 		fired = true

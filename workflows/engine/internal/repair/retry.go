@@ -9,7 +9,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
@@ -29,11 +28,11 @@ func (p *planner) planRetry() error {
 	if r.Status == rows.StatusRunning && r.Is(rows.FlagBlocked) {
 		return p.planPaused(r)
 	}
+	if r.Status == rows.StatusRunning && r.Is(rows.FlagPaused) {
+		return r.NeedsResume()
+	}
 	if err := p.checkRetry(r); err != nil {
 		return err
-	}
-	if p.v.Feature < feature.RetryContinues {
-		return p.planRestart(r)
 	}
 	n, err := p.ending(r, 0)
 	if err != nil {
@@ -106,10 +105,9 @@ func (p *planner) checkRetry(r *rows.Run) error {
 		return err
 	}
 	switch {
-	case r.Next == 0 && last.Number == r.Number:
-	case r.Next != 0 || p.v.Feature < feature.RepairRisks:
+	case r.Next != 0:
 		err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.Name())
-	default:
+	case last.Number != r.Number:
 		p.older = true
 		p.require(workflows.RiskReplaced, r, "run %s is not the last of its id, and a later run may have done its work", r.Name())
 		if last.Status == rows.StatusRunning {
@@ -127,7 +125,7 @@ func (p *planner) checkRetry(r *rows.Run) error {
 func (p *planner) choose(r *rows.Run, n *ending, step string) (causes []failedWork, cut event.Revision) {
 	doubtful, sure := n.causes(step)
 	if steps := slices.DeleteFunc(slices.Clone(sure), func(f failedWork) bool { return !f.ofStep() }); len(steps) > 0 && !r.Marked(rows.MarkHashed) {
-		sure = steps // Older workers can ignore only step failures. Another retry must handle the rest.
+		sure = steps // The code of a run from before feature level 5 can ignore only step failures. Another retry must handle the rest.
 	}
 	if len(doubtful) > 0 && !n.compensated {
 		others := append(n.canceledBy(doubtful[0].revision), sure...)
@@ -200,9 +198,6 @@ func (p *planner) continueRun(r *rows.Run, n *ending, causes []failedWork, cut e
 	}
 	if open.canceling {
 		plan.Flags |= runop.PlanCanceling
-	}
-	if r.Rules() != 0 && !r.Marked(rows.MarkHashed) {
-		p.repeats("the open steps of workflow %s with new effect ids, if a Go worker of an earlier release takes the run", r.Type)
 	}
 	plan.Entries = open.later
 	slices.SortStableFunc(plan.Entries, func(a, b rows.Entry) int { return cmp.Compare(a.Time, b.Time) })
@@ -304,7 +299,7 @@ func (p *planner) continueWait(r *rows.Run, open *openWork, o *operation) (runop
 	after, end := cmp.Or(jsonread.NumberOf(o.data, "after"), uint64(o.position)), uint64(p.v.Journal().Last())
 	for after < end && !p.ask.Preview && typ != "" {
 		found := waits.Finding{Number: r.Number, Through: end}
-		query, selects, err := found.SearchFor(typ, &a, event.Position(after), p.v.Feature)
+		query, selects, err := found.SearchFor(typ, &a, event.Position(after))
 		if err == nil {
 			err = found.Find(p.v, query, selects)
 		}

@@ -78,11 +78,17 @@ type Reset struct {
 	Attributes []byte     // the values at Revision of the attributes that changed later
 	Spawns     []byte     // independent runs whose starts the reset discards; see ../apply/spawn.go
 	Retry      *RetryPlan // nil for a plain reset
-	Decisions  *Decisions // guards against an outdated plan; nil below the level feature.RepairRisks
+	Decisions  *Decisions // guards against an outdated plan; nil in entries from before feature.RepairRisks
 
-	// Accept has the risks of this repair that the caller has accepted. It is empty in the retry of a child, and below
-	// the level feature.AuditedRisks.
+	// Accept has the risks of this repair that the caller has accepted. It is empty in the retry of a child, and in entries
+	// from before feature.AuditedRisks.
 	Accept workflows.Risks
+}
+
+// Repairs reports whether the reset discards failures or passes results to the new run. The new run then needs a worker
+// that knows replayrules.Repaired.
+func (o *Reset) Repairs() bool {
+	return len(o.Failures) > 0 || len(o.Children) > 0 || o.Retry != nil && len(o.Retry.Entries) > 0
 }
 
 // DecodeStart decodes an edri.v1.StartRun.

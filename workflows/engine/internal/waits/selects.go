@@ -5,48 +5,48 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// wants reports whether an event comes after the wait's position and matches the wait.
-func (a *Awaited) wants(e *core.Appended, h *event.Header, level uint32) (bool, error) {
-	if e.Position <= a.behind {
-		return false, nil
-	}
-	return a.selects(e, h, level)
+// conditions are those of a wait, decoded.
+type conditions struct {
+	prefix string
+	match  map[string]string
+	filter event.Filter
 }
 
-// selects reports whether an event matches the wait, regardless of the event's position.
-func (a *Awaited) selects(e *core.Appended, h *event.Header, level uint32) (bool, error) {
-	if !strings.HasPrefix(e.Stream, string(a.Prefix)) {
-		return false, nil
+func (a *Awaited) conditions() (c conditions, err error) {
+	c.prefix = string(a.Prefix)
+	c.match, _, _, err = runop.ParseMatch(a.Match)
+	if err == nil && len(a.Filter) > 0 {
+		c.filter, err = event.ParseFilter(a.Filter)
 	}
-	match, _, _, err := runop.ParseMatch(a.Match)
 	if err != nil {
-		return false, rows.ErrCorrupt
+		return c, rows.ErrCorrupt
 	}
-	for name, want := range match {
-		if got, plain, ok := valueOf(e, h, name, level); !ok || want != got && want != plain {
-			return false, nil
+	return c, nil
+}
+
+// selects reports whether an event matches the wait, regardless of the event's position. If plainNumbers is true, a
+// number in the event's data also matches its plain form.
+func (c *conditions) selects(e *core.Appended, h *event.Header, plainNumbers bool) bool {
+	if !strings.HasPrefix(e.Stream, c.prefix) || !c.filter.Matches(h) {
+		return false
+	}
+	for name, want := range c.match {
+		if got, plain, ok := valueOf(e, h, name, plainNumbers); !ok || want != got && want != plain {
+			return false
 		}
 	}
-	if len(a.Filter) == 0 {
-		return true, nil
-	}
-	f, err := event.ParseFilter(a.Filter)
-	if err != nil {
-		return false, rows.ErrCorrupt
-	}
-	return f.Matches(h), nil
+	return true
 }
 
 // valueOf returns the value of the named field of an event. The name is "subject", "source", "id", "stream", an
 // extension, or a JSON pointer into the data. The second result is the same value, except that a number in the data is
-// normalized by PlainNumber.
-func valueOf(e *core.Appended, h *event.Header, name string, level uint32) (value, plain string, ok bool) {
+// normalized by PlainNumber if plainNumbers is true.
+func valueOf(e *core.Appended, h *event.Header, name string, plainNumbers bool) (value, plain string, ok bool) {
 	isNumber := false
 	switch {
 	case name == "stream":
@@ -56,7 +56,7 @@ func valueOf(e *core.Appended, h *event.Header, name string, level uint32) (valu
 	default:
 		value, ok = h.Attribute(name)
 	}
-	if isNumber && level >= feature.PlainNumbers {
+	if isNumber && plainNumbers {
 		return value, PlainNumber(value), true
 	}
 	return value, value, ok
