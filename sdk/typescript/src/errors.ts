@@ -1,5 +1,6 @@
 import { inspect } from "node:util";
-import { checked, integer, ms, optional, text, tolerated } from "./checks/rules.js";
+import { asInteger, asText, checked, integer, ms, optional } from "./checks/rules.js";
+import { toJSON } from "./values/exact-json.js";
 
 // Errors may be each other's causes.
 const maxCauses = 10;
@@ -41,12 +42,23 @@ export class Problem extends Error {
     readonly detail = "",
     readonly type = "about:blank",
   ) {
-    super(`${status} ${title}` + (detail && `: ${detail}`));
-    this.status = tolerated(integer, status, "status of Problem");
-    this.title = tolerated(text, title, "title of Problem");
-    this.detail = tolerated(text, detail, "detail of Problem");
-    this.type = tolerated(text, type, "type of Problem");
+    super(`${status} ${problemText(title)}` + (detail ? `: ${problemText(detail)}` : ""));
+    this.status = checked(integer, status, "status of Problem");
+    this.title = problemText(title);
+    this.detail = problemText(detail);
+    this.type = problemText(type) || "about:blank";
   }
+}
+
+/** Returns the Problem that another program has sent, whose fields may have any type. */
+export function decodeProblem(fields: unknown): Problem {
+  const { status, title, detail, type } = (fields ?? {}) as Problem;
+  return new Problem(asInteger(status) ?? 0, title, detail, type);
+}
+
+/** Readers in other languages decode only strings, so a list of a schema's issues travels as its JSON. */
+function problemText(value: unknown): string {
+  return value instanceof Error ? value.message : (asText(value ?? "") ?? toJSON(value));
 }
 
 /** A run ended without a result. */

@@ -24,4 +24,4 @@ export type { QueryOptions, UpdateOptions, WorkflowOptions } from "./client/runs
 export { VERSION } from "./version.js";
 export { work, type WorkOptions } from "./worker/work.js";
 export { step, workflow } from "./workflows/definitions.js";
-export type { Attempt, RetryPolicy, Step, StepDefinition, StepOptions, Workflow, Write } from "./workflows/definitions.js";
+export type { Attempt, RetryPolicy, Step, StepDefinition, StepOptions, StepOverrides, Workflow, Write } from "./workflows/definitions.js";

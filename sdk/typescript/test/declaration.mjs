@@ -1,7 +1,7 @@
 // The releases that a program, its nodes and its hosts must have, and how warnings are logged.
 import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
 import { test } from "node:test";
-import { Client, eventType, handler, Problem, queue, Reject, step, VERSION, workflow } from "edri";
+import { Client, eventType, handler, queue, Reject, step, VERSION, workflow } from "edri";
 import { cluster, connect, startProxy, startWorker, unique, until } from "./rig.mjs";
 
 const someWorkflows = (options = {}) => [workflow(unique(), 1, options, async () => {})];
@@ -82,22 +82,22 @@ test("a warning has a code, which silences the warning but no error", async (t) 
   await read({}, { stream: "a*" });
   await read({ silence: ["literal-star", "unknown"] }, { stream: "a*" });
   await rejects(read({ silence: ["empty-value"] }, { types: [] }), /types .* is empty/);
-  const nothing = step("nothing", () => {});
-  const job = workflow(unique(), 1, async (ctx) => {
-    await ctx.run(nothing, null, { queue: queue("mail", { atOnce: 1 }) });
-    void ctx.receive("late");
-  });
-  await startWorker(t, { workflows: [job], steps: [nothing], warn, silence: ["missing-await"] });
+  const job = workflow(unique(), 1, async (ctx) => void ctx.receive("late"));
+  await startWorker(t, { workflows: [job], warn, silence: ["missing-await"] });
   await cluster.result(await cluster.client.start(job));
-  deepEqual(codes, ["literal-star", "unlisted-queue"]);
+  deepEqual(codes, ["literal-star"]);
 });
 
-test("any silence applies to the warnings that belong to no client or worker", (t) => {
-  const { mock } = t.mock.method(console, "warn", () => {});
-  new Problem({}, "before");
-  connect(t, { silence: ["malformed-problem"] });
-  new Problem([], "after");
-  equal(mock.callCount(), 1);
+test("a worker sets the limits of a queue that only a call names", async (t) => {
+  const name = unique();
+  const nothing = step("nothing", () => {});
+  for (const atOnce of [1, 2]) {
+    const job = workflow(name, 1, (ctx) => ctx.run(nothing, null, { queue: queue(name, { atOnce }) }));
+    const stop = await startWorker(t, { workflows: [job], steps: [nothing] });
+    await cluster.result(await cluster.client.start(job));
+    await until(async () => (await cluster.client.describeQueue(name)).limits.atOnce === atOnce);
+    await stop();
+  }
 });
 
 test("a declared outcome is not logged", async (t) => {

@@ -20,6 +20,7 @@ import { allOptions, echo, fits, neighbour } from "./reflection.mjs";
 
 const oneLine = { depth: 9, compact: true, breakLength: Infinity };
 const day = new Date("2031-02-03");
+const timestamp = Date.now();
 
 /** Each row has a value, and then what it may mean in other types. */
 const values = [
@@ -60,7 +61,7 @@ const cases = [...allOptions()]
 /** Returns the commands that workflow code makes at once. */
 function commandsOf(code, turn = {}, start = { rules: 7 }) {
   const lines = [];
-  const copy = new Copy(1, start, { place: "" }, (line) => lines.push(line), () => {});
+  const copy = new Copy(1, start, { place: "" }, (line) => lines.push(line), () => {}, { queues: new Set() });
   copy.turn = { now: 0, ...turn };
   enter(copy);
   try {
@@ -204,10 +205,13 @@ test("a replay repeats a wait that an earlier SDK has let pass", () => {
 for (const [who, turn, start] of [["a replay", { replay: true }], ["an older run", {}, { rules: 5 }]]) {
   test(`${who} makes the calls whose odd options an earlier SDK has let pass`, () => {
     const wire = edri.step("wire", { retry: { attempts: 1 } }, () => {});
-    for (const options of [false, { retry: false }, { timout: 5 }]) {
+    for (const options of [false, { retry: false }, { retry: null }, { timout: 5 }]) {
       const [command] = commandsOf((ctx) => ctx.run(wire, 1, options), turn, start);
       deepEqual([command.name, command.retry?.attempts], ["wire", 1]);
     }
+    deepEqual(commandsOf((ctx) => ctx.run(wire, 1, { retry: { initial: 5 } }), turn, start)[0].retry, { initialMs: 5 });
+    deepEqual(commandsOf((ctx) => ctx.sleep(timestamp), turn, start), [{ op: "timer", ms: timestamp }]);
+    deepEqual(commandsOf((ctx) => ctx.withTimeout(5, () => ctx.sleep(9)), turn, start).map(({ ms }) => ms), [5, 9]);
     const wait = (ctx) => ctx.nextEvent("paid", { match: { "/order": 2, "/shop": undefined } });
     deepEqual(commandsOf(wait, turn, start), [{ op: "event", name: "paid", match: { "/order": "2" } }]);
   });
@@ -218,10 +222,18 @@ test("an older run may define a step with an odd option", () => {
   deepEqual(commandsOf(code, {}, { rules: 5 })[0].name, "wire");
 });
 
-test("an option without a value keeps the step's own option", () => {
-  const wire = edri.step("wire", { retry: { attempts: 1 }, timeout: 5, slotTimeout: 7 }, () => {});
-  for (const options of [{ retry: undefined, timeout: undefined, queueTimeout: undefined }, { timeout: null }]) {
-    const [command] = commandsOf((ctx) => ctx.run(wire, 1, options));
-    deepEqual([command.retry?.attempts, command.timeoutMs, command.waitMs], [1, 5, 7]);
+test("a call keeps the step's options that it does not name, and null removes one", () => {
+  const retry = { attempts: 3, nonRetryable: ["Declined"] };
+  const wire = edri.step("wire", { retry, timeout: 5, queueTimeout: 7, queue: edri.queue("bank"), key: "k" }, () => {});
+  const own = { op: "step", name: "wire", retry, timeoutMs: 5, waitMs: 7, queue: { name: "bank" }, key: "k" };
+  for (const [options, changes] of [
+    [{ retry: undefined, timeout: undefined, queueTimeout: undefined }, {}],
+    [{ retry: { initial: 9, attempts: undefined } }, { retry: { ...retry, initialMs: 9 } }],
+    [{ retry: { attempts: null } }, { retry: { nonRetryable: ["Declined"] } }],
+    [{ retry: null, timeout: null }, { retry: undefined, timeoutMs: undefined }],
+    [{ slotTimeout: null }, { waitMs: undefined }],
+    [{ queue: null }, { queue: undefined, key: undefined }],
+  ]) {
+    deepEqual(commandsOf((ctx) => ctx.run(wire, undefined, options)), [JSON.parse(JSON.stringify({ ...own, ...changes }))]);
   }
 });

@@ -31,7 +31,7 @@ const opaque = {
   Workflow: neighbour,
 };
 
-const nothing = async () => {};
+const nothing = async (...args) => void args; // withTimeout refuses a function without parameters
 const nameOf = (type) => (type.aliasSymbol ?? type.symbol)?.name;
 const choices = (type) => (type.isUnion() ? type.types : [type]);
 const itemOf = (type) => checker.isArrayType(type) && checker.getTypeArguments(type)[0];

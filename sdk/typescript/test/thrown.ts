@@ -31,11 +31,16 @@ const retry = { attempts: 2 };
 const fail = step("fail", { retry, throws: [Declined, Stolen, Closed] }, (name: string) => Promise.reject(errors[name]));
 const hang = step("hang", { retry }, (_: null, { signal }) => sleep(2 ** 31 - 1, undefined, { signal }));
 
+class Blocked extends Error {}
+const block = step("block", { retry: { attempts: 2, nonRetryable: ["Blocked"] } }, () => Promise.reject(new Blocked("no")));
+const blocks = workflow("blocks", 1, (ctx, { list }: { list?: null }) => ctx.run(block, undefined, { retry: { nonRetryable: list } }));
+const readsDate = workflow("reads-date", 1, (ctx) => ctx.run(fail, "declined").catch((error) => String(error.at)));
+
 const uncaught = workflow("uncaught", 1, (ctx) => ctx.run(fail, "declined"));
 const catches = workflow("catches", 1, (ctx, name: string) =>
   ctx.run(fail, name).catch((error) => {
     const classes = [Failure, Declined, Stolen, Closed, TimeoutError].filter((c) => error instanceof c);
-    return [...classes.map((c) => c.name), error.message, error.at ?? error.missing ?? error.details].join();
+    return [...classes.map((c) => c.name), error.message, error.missing ?? error.details].join();
   }),
 );
 
@@ -49,7 +54,8 @@ const patient = workflow("patient", 1, (ctx, option: string) =>
   waitTooLong(ctx, option).catch((e) => e instanceof TimeoutError && [e.name, e.option, e.message].join()),
 );
 
-const cluster = await testCluster({ workflows: [uncaught, catches, late, patient], steps: [fail, hang], warn: String });
+const workflows = [uncaught, catches, late, patient, blocks, readsDate];
+const cluster = await testCluster({ workflows, steps: [fail, hang, block], warn: String });
 const { client } = cluster;
 after(() => cluster.close());
 
@@ -69,6 +75,18 @@ test("a declared error keeps its class and fields, and is not retried", async ()
   })) {
     const run = await client.start(catches, name);
     deepEqual([await cluster.result(run), await attempts(run)], want);
+  }
+});
+
+test("a run is paused if it reads a field that a declared error has lost", async () => {
+  await rejects(cluster.result(await client.start(readsDate)), /paused.*thrown.js:\d+: .*Declined has lost its field at/s);
+});
+
+test("nonRetryable takes the name of a class, unless a call removes the list", async () => {
+  for (const [list, want] of [[undefined, 1], [null, 2]] as const) {
+    const run = await client.start("blocks", { list });
+    await rejects(cluster.result(run), { type: "Blocked", message: "no" });
+    deepEqual(await attempts(run), want);
   }
 });
 

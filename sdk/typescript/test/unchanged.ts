@@ -97,9 +97,9 @@ test("a refusal fails a step whose call limits its attempts", async () => {
   await rejects(cluster.result(await client.start(lowered)), { type: "edri.invalid" });
 });
 
-test("a Problem converts its fields, and keeps those that it cannot convert", async () => {
+test("a Problem converts its fields", async () => {
   const { status, title, detail } = new Problem("404" as never, 4711 as never, [1] as never);
-  deepEqual([status, title, detail], [404, "4711", [1]]);
+  deepEqual([status, title, detail], [404, "4711", "[1]"]);
 });
 
 test("a refusal in a handler is not retried", async () => {

@@ -9,7 +9,6 @@ import * as is from "./rules.js";
 import { anything, condition, type Fields, listOf, nonEmpty, nullable, optional, type Rule, shape } from "./rules.js";
 import type { WorkflowOptions } from "../client/runs.js";
 import type * as types from "../types.js";
-import { silencedInProcess } from "../warnings/warnings.js";
 import type { WorkOptions } from "../worker/work.js";
 import type { RetryPolicy, StepDefinition, Write } from "../workflows/definitions.js";
 
@@ -205,7 +204,7 @@ const settings: Fields<Omit<types.SubscribeOptions, "types" | "target">> = {
   filter: condition(filter),
   where: selector,
   stream: selector,
-  remove: optional(listOf(is.choice("filter", "where", "stream"))),
+  remove: optional(listOf(is.choice("filter", "where", "stream", "streamPrefix", "types"))),
   maxInFlight: nullable(is.integer),
   maxPending: nullable(is.integer),
   priority: nullable(is.integer),
@@ -252,25 +251,28 @@ const attempts: Rule = (value, name, judge) => {
   return count;
 };
 
-const policy = optional(
-  shape<RetryPolicy>({
-    attempts,
-    initial: duration,
-    factor: optional(is.number),
-    max: duration,
-    jitter: optional(is.number),
-    nonRetryable: lenient(texts),
-    pause: flag,
-  }),
-);
-
-/** If a replay or an older run lets a value pass that is no policy, as from `urgent && policy`, the step keeps its own policy. */
-export const retry: Rule = (value, ...rest) => {
-  const taken = lenient(policy, (given) => !is.isObject(given))(value, ...rest);
-  return typeof value === "object" ? taken : undefined;
+const policyFields: Fields<RetryPolicy> = {
+  attempts,
+  initial: duration,
+  factor: optional(is.number),
+  max: duration,
+  jitter: optional(is.number),
+  nonRetryable: lenient(texts),
+  pause: flag,
 };
 
-export const stepFields: Fields<Omit<StepDefinition, "throws">> = {
+/** If a replay or an older run lets a value pass that is no policy, as from `urgent && policy`, the step keeps its own policy. */
+function policyOf(fields: Fields<RetryPolicy>): Rule {
+  const policy = lenient(optional(shape<RetryPolicy>(fields)), (given) => !is.isObject(given));
+  return (value, ...rest) => {
+    const taken = policy(value, ...rest);
+    return typeof value === "object" ? taken : undefined;
+  };
+}
+
+export const retry = policyOf(policyFields);
+
+const stepFields: Fields<Omit<StepDefinition, "throws">> = {
   retry,
   timeout: duration,
   totalTimeout: duration,
@@ -282,6 +284,15 @@ export const stepFields: Fields<Omit<StepDefinition, "throws">> = {
   priority: integer,
   recordInput: flag,
 };
+
+/** Lets null pass in each of the fields. */
+function removable<T extends Record<string, Rule>>(fields: T): T {
+  const keepNull = (given: Rule): Rule => (value, ...rest) => (value === null ? null : given(value, ...rest));
+  return Object.fromEntries(Object.entries(fields).map(([name, given]) => [name, keepNull(given)])) as T;
+}
+
+/** A key usually comes from data, in which null is a missing value. */
+export const stepOverrides = { ...removable({ ...stepFields, retry: policyOf(removable(policyFields)) }), key: stepFields.key };
 
 export const stepDefinition = shape<StepDefinition>({
   ...stepFields,
@@ -330,7 +341,6 @@ export const client: Fields<types.ClientOptions> = {
 /** Returns the judge that the unchecked options of a client or worker ask for. It then checks the other options. */
 export function judgeOf(options: types.ClientOptions | undefined, ofClient: Judge = throwing): Judge {
   const silence = new Set([ofClient.silence ?? [], is.checked(texts, options?.silence, "the option silence") || []].flat());
-  for (const code of silence) silencedInProcess.add(code);
   return { ...ofClient, silence: [...silence] };
 }
 

@@ -7,7 +7,6 @@ import { type Duration, milliseconds } from "../values/duration.js";
 import { ExactNumber } from "../values/exact-json.js";
 import { type Judge, onConsole, type Rule, throwing } from "../warnings/judge.js";
 import { doubt, lenient } from "./mistakes-stored.js";
-import { warnOnce } from "../warnings/warnings.js";
 
 export type { Rule };
 
@@ -72,13 +71,26 @@ export function asCompared(value: unknown): string | undefined {
   return isFraction || typeof value === "boolean" || value instanceof ExactNumber ? String(value) : asText(value);
 }
 
+// Workflow code must not read the clock for a check, because its history records that.
+const loadedAtMs = Date.now();
+const yearMs = 365 * 24 * 3_600_000;
+
+/** Refuses a duration whose number is a time within five years of today. */
+export function noTimestamp(given: Rule): Rule {
+  return (value, name, judge) => {
+    if (Math.abs((asNumber(value) ?? 0) - loadedAtMs) < 5 * yearMs)
+      doubt(judge, `${name} is a timestamp, which as a duration lasts decades: pass the difference to now, or days as in "20000d"`);
+    return given(value, name, judge);
+  };
+}
+
 export const anything: Rule = (value) => value;
 export const text = rule("a string", asText);
 export const number = rule("a number", asNumber);
 export const integer = rule("an integer", asInteger);
 export const time = rule("a Date", asTime);
-export const duration = rule('a duration: milliseconds, or ms, s, m, h or d as in "10s"', asDuration);
-export const ms = rule("milliseconds as a number", (value) => asNumber(value) ?? milliseconds(asDuration(value)));
+export const duration = noTimestamp(rule('a duration: milliseconds, or ms, s, m, h or d as in "10s"', asDuration));
+export const ms = noTimestamp(rule("milliseconds as a number", (value) => asNumber(value) ?? milliseconds(asDuration(value))));
 export const callback = suchThat("a function, without calling it", (value) => typeof value === "function");
 const boolean = rule("true or false", (value) => {
   if (value === true || value === 1 || value === "true" || value === "1") return true;
@@ -204,13 +216,6 @@ export function only<T extends object>(fields: Record<string, Rule>, options: T)
 export function checked<T>(given: Rule, value: T, name: string, judge: Judge = throwing): T {
   return given(value, name, onConsole(judge)) as T;
 }
-
-/** Converts a field of a Problem, which may come from another program. If it cannot, it only warns. */
-export function tolerated<T>(given: Rule, value: T, name: string): T {
-  return value === undefined || value === null ? value : (given(value, name, warning) as T);
-}
-
-const warning: Judge = { ...throwing, refuse: (message) => warnOnce(throwing, "malformed-problem", message) };
 
 const object = suchThat("a plain object", isObject);
 

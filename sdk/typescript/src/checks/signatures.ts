@@ -13,7 +13,7 @@ import * as is from "./rules.js";
 import { anything, condition, type Fields, optional, type Rule } from "./rules.js";
 import type { QueryOptions, UpdateOptions } from "../client/runs.js";
 import type * as types from "../types.js";
-import type { StepOptions } from "../workflows/definitions.js";
+import type { StepOverrides } from "../workflows/definitions.js";
 
 type Signature = Record<string, Rule>;
 type Method = (...args: unknown[]) => unknown;
@@ -97,6 +97,7 @@ const schedule = is.shape<types.Schedule>({
   start: o.time,
   end: o.time,
   limit: integer,
+  limitCounts: optional(is.choice("in_all", "from_now")),
   overlap: optional(is.choice("skip", "buffer_one", "buffer_all", "cancel_other", "allow")),
   catchUp: optional(is.choice("none", "last", "all")),
   catchUpCap: integer,
@@ -185,7 +186,7 @@ export const ofClient: Record<keyof Client, Signature> = {
 const wait: Fields<context.WaitOptions> = { signal, timeout: duration };
 const { reuse, conflict, attributes, memo } = o.start;
 const start = { id: text, reuse, conflict, attributes, memo, priority: integer, delay: duration, timeout: duration };
-const ofStep = options<StepOptions & context.Cancelable>({ ...o.stepFields, signal });
+const ofStep = options<StepOverrides & context.Cancelable>({ ...o.stepOverrides, signal });
 
 /** emitAt sends nothing else of an event. An event type adds the schema. */
 const emitted = is.shape({ type: is.text, data: anything, schema: anything });
@@ -193,7 +194,7 @@ const emitted = is.shape({ type: is.text, data: anything, schema: anything });
 export const ofContext: Record<Exclude<keyof context.Context, "info" | "signal">, Signature> = {
   run: { step: is.having("options", "the result of step(...)"), input, options: ofStep },
   sleep: {
-    time: is.rule('a Date, milliseconds, or a duration such as "10s"', (value) => is.asDuration(value) ?? is.asTime(value)),
+    time: is.noTimestamp(is.rule('a Date, milliseconds, or a duration such as "10s"', (value) => is.asDuration(value) ?? is.asTime(value))),
     options: cancelable,
   },
   child: {

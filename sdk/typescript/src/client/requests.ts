@@ -1,5 +1,5 @@
 import { checkOps, parse, type Schema } from "../operations/event-types.js";
-import { OutcomeUnknown, Problem } from "../errors.js";
+import { decodeProblem, OutcomeUnknown } from "../errors.js";
 import { requesting } from "../connection/traces.js";
 import { type Transport, Tries } from "../transport.js";
 import type { CallOptions, NewEvent, Recorded } from "../types.js";
@@ -41,6 +41,5 @@ async function send<T>(
   if (wire.mediaType(response.attributes.datacontenttype) !== wire.problemType) {
     return { ...response, data: await parse(schema, response.data, response.type) };
   }
-  const { status = 0, title = "", detail, type } = (response.data ?? {}) as wire.Message;
-  throw new Problem(status, title, detail, type);
+  throw decodeProblem(response.data);
 }

@@ -20,7 +20,7 @@ export interface HandlerOptions extends Omit<SubscribeOptions, "types" | "target
 export interface Asked<T = unknown> extends Delivery<T> {
   /** Adds effects, which are committed with the response, unless the handler throws. An unrecorded request can have none. */
   commit(...effects: Op[]): void;
-  /** Sets the status, headers and cookies with which a gateway sends the response. */
+  /** Sets the status, headers and cookies with which a gateway sends the response. A further call adds to them. */
   reply(http: Reply): void;
 }
 

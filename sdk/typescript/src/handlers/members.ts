@@ -3,6 +3,7 @@
 import { Answering } from "./replies.js";
 import { HandlerTunnel } from "../tunnels/handler-end.js";
 import { check, type Defined, parse, type RequestType } from "../operations/event-types.js";
+import { hasEffects } from "../operations/returned-effects.js";
 import { milliseconds } from "../values/duration.js";
 import { givesUp, handle, isDeliberate, reasonOf } from "../deliveries/effects.js";
 import { Problem, Reject, Retry } from "../errors.js";
@@ -149,7 +150,10 @@ export function handlerOf(subscriber: Subscriber | undefined, judge: Judge = thr
     } finally {
       answering.ended = true;
     }
-    answering.checkResponse(data);
+    if (!(type as AnyRequest).response && hasEffects(data)) {
+      const remedy = "pass them to request.commit, or give the type a schema for its response if they are data";
+      throwing.refuse(`the handler of ${event.type} returns effects, which would not be committed: ${remedy}`);
+    }
     const { effects, http } = answering;
     return asks ? [...effects, { op: "respond", data, http }] : effects;
   };

@@ -8,7 +8,7 @@ import { checked, optional } from "../checks/rules.js";
 import type { Effect, Reply } from "../types.js";
 import { hasToJSON } from "../values/round-trip.js";
 import { refusing } from "../warnings/refusals.js";
-import { warn, warnOnce } from "../warnings/warnings.js";
+import { warn } from "../warnings/warnings.js";
 import { encodeOp, type Message } from "../wire.js";
 
 /** The fields of effects and events that hold the program's data. */
@@ -33,26 +33,28 @@ export class Answering implements Pick<Asked, "commit" | "reply"> {
     this.effects.push(...effects.map(copyFields));
   };
 
+  /** Adds to an earlier reply. An empty list of cookies, or empty headers, remove the earlier ones. */
   readonly reply = (http: Reply): void => {
     if (this.ended) return this.#warnOfLateCall("reply");
-    const earlier = this.http?.cookies;
-    this.http = checked(optional(rules.reply), http, "http of reply", this.judge);
-    if (earlier?.length && !this.http?.cookies)
-      warnOnce(this.judge, "dropped-cookies", `a second reply to ${this.type} drops the cookies of the first reply: call reply once`);
+    const given = checked(optional(rules.reply), http, "http of reply", this.judge);
+    if (given) this.http = combined(this.http ?? {}, given);
   };
-
-  /** Warns of a response that looks like the effects that an event's handler returns. */
-  checkResponse(data: unknown): void {
-    const first: Message | undefined = Array.isArray(data) ? data[0] : undefined;
-    if ((first?.op === "append" && first.event) || (first?.op === "put" && first.key))
-      warnOnce(this.judge, "ignored-effects", `the handler of ${this.type} returns effects, which only become its response: use request.commit`);
-  }
 
   /** Does not throw: nothing awaits the caller, so Node would exit. */
   #warnOfLateCall(method: string): void {
     const message = `the handler of ${this.type} has ended, so this ${method} is lost: await this code in the handler`;
     warn(this.judge, "ignored-effects", message, { withPlace: true });
   }
+}
+
+function combined(earlier: Reply, { status = earlier.status, headers, cookies }: Reply): Reply {
+  const names = Object.keys(headers ?? {}).map((name) => name.toLowerCase());
+  const kept = Object.entries(earlier.headers ?? {}).filter(([name]) => !names.includes(name.toLowerCase()));
+  return {
+    status,
+    headers: names.length > 0 ? { ...Object.fromEntries(kept), ...headers } : (headers ?? earlier.headers),
+    cookies: cookies?.length ? [...(earlier.cookies ?? []), ...cookies] : (cookies ?? earlier.cookies),
+  };
 }
 
 function copyFields<T extends Message>(given: T): T {

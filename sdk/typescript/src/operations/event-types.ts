@@ -2,6 +2,7 @@
 //
 // A schema's input travels: the writer checks it, and the reader parses it. So a schema may transform.
 
+import { isDeepStrictEqual } from "node:util";
 import type { Arrived } from "../values/decoded-types.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import * as rules from "../checks/options.js";
@@ -175,13 +176,17 @@ export function checkOps(ops: readonly object[]): Promise<unknown> | undefined {
 
 /** Returns the types file of a set. A validator that cannot give its JSON Schema adds no check to the cluster. */
 export function typesFile(set: string, types: readonly Defined[], closed?: readonly string[]): string {
-  const entries = types.map((defined) => {
+  const entries = new Map<string, object>();
+  for (const defined of types) {
     const { response, recorded, messages } = defined as Partial<RequestType<unknown, unknown, unknown>> & {
       messages?: Messages<unknown, unknown>;
     };
     const schemas = { data: jsonSchema(defined.schema), response: jsonSchema(response) };
-    return [defined.type, { kind: defined.kind, ...schemas, recorded, kept: messages?.kept }];
-  });
+    const entry = { kind: defined.kind, ...schemas, recorded, kept: messages?.kept };
+    if (!isDeepStrictEqual(entries.get(defined.type) ?? entry, entry))
+      throw new TypeError(`set ${set} has two different definitions of ${defined.type}: define the type once`);
+    entries.set(defined.type, entry);
+  }
   return toJSON({ set, types: Object.fromEntries(entries), closed });
 }
 

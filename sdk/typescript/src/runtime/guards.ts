@@ -14,10 +14,9 @@ import { tracking } from "./awaited-promises.js";
 import { isOwnFrame } from "../location.js";
 import type { Random } from "../workflows/random.js";
 import { isDeno, realProcess } from "./requirements.js";
-import type { WarningCode } from "../warnings/warning-codes.js";
 
 export interface Guarded {
-  readonly judge: { readonly toleratesMistakes?: boolean };
+  readonly judge: { readonly toleratesMistakes?: boolean; refuse(message: string): void };
   /** The run notes which of its promises the code waits for. See awaited-promises.ts. */
   readonly tracksInterest: boolean;
   readonly unfinished: {
@@ -30,8 +29,6 @@ export interface Guarded {
   randomness(): Random | undefined;
   /** Returns the error to throw for a forbidden call. */
   forbid(message: string): Error;
-  /** Logs a warning once. */
-  advise(code: WarningCode, message: string): void;
   /** Takes the error of a promise or callback that the code has not handled in this turn. */
   unhandled(reason: unknown): void;
 }
@@ -55,6 +52,8 @@ const stacks = Error as unknown as { stackTraceLimit: number };
 let frames = 0;
 let guarded: Guarded | undefined;
 let installed = false;
+/** A logger was called in this turn. It may send its line a few promise jobs later. */
+let mayLog = false;
 
 function swap(owner: object, name: string, wrap: Swap["wrap"]): Swap {
   return { owner: owner as Record<string, unknown>, name, wrap };
@@ -72,7 +71,7 @@ function forbidden(owner: object, what: string, advice: string): Swap {
   return swap(owner, what.replace(/.*\./, ""), (real) => new Proxy(real, { apply }));
 }
 
-/** Replaces a function's result, unless answer returns undefined. An answer must not throw: an async hook may be the caller. */
+/** Replaces a function's result, unless answer returns undefined. An answer must not throw if an async hook may be the caller. */
 function answered(owner: object, name: string, answer: Callable): Swap {
   const apply = (real: Callable, self: unknown, args: unknown[]) => answer(...args) ?? Reflect.apply(real, self, args);
   return swap(owner, name, (real) => new Proxy(real, { apply }));
@@ -83,9 +82,10 @@ function randomSource(owner: object, what: string): Swap {
   return answered(owner, what.replace(/.*\./, ""), () => void guarded?.forbid(`workflow code must not call ${what}: ${random}`));
 }
 
-/** Only warns, because a logger may send requests that are safe to repeat. */
-function noticeRequest(): void {
-  guarded?.advise("side-effect-in-workflow", "the code sends an HTTP request, and each replay sends it again: send it in a step");
+/** A replay lets the request pass, because its history may have gone on after it. */
+function refuseRequest(): void {
+  if (!guarded || mayLog || guarded.judge.toleratesMistakes) return;
+  guarded.judge.refuse("workflow code must not send an HTTP request, which each replay would repeat: send it in a step, or log in ctx.log");
 }
 
 const now = () => guarded?.time();
@@ -194,6 +194,7 @@ export function enter(copy: Guarded): void {
   if (!installed) guardModules();
   if (isDeno) listen("on");
   guarded = playing = copy;
+  mayLog = false;
   frames = stacks.stackTraceLimit;
   stacks.stackTraceLimit = Math.max(frames, minFrames);
   swapped = copy.tracksInterest ? swapsWithCombinators : swaps;
@@ -234,6 +235,7 @@ export function isPlaying(copy: Guarded): boolean {
 /** Calls a function that needs the real clock, such as a logger. */
 export function unguarded(call: () => void): void {
   const was = guarded;
+  mayLog = true;
   guarded = undefined;
   try {
     call();
@@ -245,7 +247,7 @@ export function unguarded(call: () => void): void {
 function guardModules(): void {
   installed = true;
   const all = ["randomBytes", "randomInt"].map((name) => randomSource(nodeCrypto, name));
-  for (const owner of [http, https]) all.push(answered(owner, "request", noticeRequest), answered(owner, "get", noticeRequest));
+  for (const owner of [http, https]) all.push(answered(owner, "request", refuseRequest), answered(owner, "get", refuseRequest));
   for (const { owner, name, wrap } of [...all, answered(nodeCrypto, "randomUUID", uuid), forbidden(timers, "setTimeout", timer)])
     owner[name] = wrap(owner[name] as Callable);
   syncBuiltinESMExports();

@@ -9,14 +9,14 @@ import type { Judge } from "../warnings/judge.js";
 import { type Link, maxLineBytes } from "../host/link.js";
 import { callInside, type Middleware } from "../deliveries/middleware.js";
 import { OutputWriter } from "./output-writer.js";
-import { hasEffects } from "./returned-effects.js";
+import { hasEffects } from "../operations/returned-effects.js";
 import { stackOf } from "./stacks.js";
 import { asFailure } from "../workflows/declared-errors.js";
 import { hasOlderRules } from "../workflows/rules-stored.js";
 import { executing } from "../connection/traces.js";
 import { checkValue } from "../values/round-trip.js";
 import { isUnsendable } from "../warnings/refusals.js";
-import { warn, warnOnce } from "../warnings/warnings.js";
+import { warn } from "../warnings/warnings.js";
 import type { Message } from "../wire.js";
 import type { Attempt, Step, Write } from "../workflows/definitions.js";
 import { Writes } from "../host/effects.js";
@@ -230,15 +230,14 @@ export class Attempts {
   #fail(kept: Kept, message: Message, thrown: unknown, hasWorked: boolean): void {
     const { name, attempt: number, run: runId, maxAttempts } = message;
     const options = this.#steps.get(name)?.options;
-    let error = asFailure(thrown, options?.throws ?? [], (text) => warn(this.judge, "error-field-lost", text, { detail: thrown }));
+    let error = asFailure(thrown, options?.throws ?? []);
     const verdict = error;
     if (verdict instanceof Retry || (verdict instanceof Reject && !isUnsendable(verdict))) {
       error = new Failure(verdict.name, verdict.message, { final: verdict instanceof Reject });
     }
     const listed = options?.retry?.nonRetryable;
-    if (error instanceof Error && error.name === "Error" && listed?.includes(error.constructor.name) && !listed.includes("Error")) {
-      const advice = `nonRetryable compares an error's name: set name in class ${error.constructor.name}, or list it in throws`;
-      warnOnce(this.judge, "unnamed-error", advice);
+    if (error instanceof Error && !(error instanceof Failure) && listed?.includes(error.constructor.name) && !listed.includes(error.name)) {
+      error = new Failure(error.constructor.name, encodeFailure(error).message); // the class has not set its name
     }
     const cannotPass = !(error instanceof Failure) && isUnsendable(error);
     if (cannotPass) error = new Failure("edri.invalid", `step ${name}: ${describe(error)}`, { final: true });

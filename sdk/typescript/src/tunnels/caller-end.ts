@@ -5,7 +5,7 @@
 
 import { randomBytes } from "node:crypto";
 import { check, type Messages, parse } from "../operations/event-types.js";
-import { EdriError, hasCode, Problem } from "../errors.js";
+import { decodeProblem, EdriError, hasCode } from "../errors.js";
 import { uniqueId } from "../runtime/guards.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import { streamPackets } from "./packets.js";
@@ -308,10 +308,9 @@ class Caller<In, Out> implements OpenedTunnel<In, Out> {
   }
 
   #end({ last = 0, error, problem }: Message): void {
-    const { status = 0, title = "", detail, type } = fromJSON(problem ?? "{}") as Message;
     this.#ended = {
       last: Number(last),
-      error: error ? decodeError(error) : problem && new Problem(status, title, detail, type),
+      error: error ? decodeError(error) : problem && decodeProblem(fromJSON(problem)),
     };
     if (error?.code === "stale_token") this.#in.queue.length = 0; // the next caller gets these frames
   }

@@ -13,8 +13,8 @@ interface Target {
 /** Says why an object or a bigint would not arrive as it is, with the remedy, or returns "". */
 type Fault = (value: object | bigint) => string;
 
-// For an older target, TypeScript and esbuild replace the # with a call.
-const usesPrivateField = /this\.#|__classPrivateFieldGet|__privateGet/;
+// For an older target, TypeScript and esbuild replace the # with a call. A private method holds no data.
+const usesPrivateField = /this\.#[\w$]+(?![\w$(])|__classPrivateFieldGet|__privateGet/;
 
 /** The value arrives in its JSON form, which a reader may expect. */
 const changes: Fault = (value) => {
@@ -38,7 +38,7 @@ const vanishes: Fault = (value) => {
 const hidesFields: Fault = (value) => {
   if (typeof value !== "object" || hasToJSON(value) || !hasMethods(value)) return "";
   if (hasPrivateFields(value))
-    return `a ${value.constructor.name} is stored without its private fields: give it a method toJSON, or send a plain value`;
+    return `a ${value.constructor.name} would be stored without its private fields: give it a method toJSON, or send a plain value`;
   return vanishes(value);
 };
 
@@ -77,12 +77,20 @@ export function checkValue(value: unknown, what: string, judge: Judge): void {
   warn(judge, "lossy-value", describe(loss || change), { once });
 }
 
-/** Encodes the data of an event, response or key. Lost private fields only cause a warning, since they may be caches. */
+/** Tells the judge if the data of an event, response or key would lose private fields. */
+export function checkStored(value: unknown, judge: Judge): void {
+  const found = find(hidesFields, value);
+  if (!found) return;
+  // The message leaves out the path, which may differ in each value.
+  const message = found.slice(found.indexOf(": ") + 2);
+  if (judge.toleratesLoss) warnOnce(judge, "lossy-value", message);
+  else judge.refuse(message);
+}
+
+/** Encodes the data of an event, response or key. */
 export function encodeStored(value: unknown, judge: Judge): string {
   const json = toJSON(value);
-  const found = find(hidesFields, value);
-  // The message leaves out the path, which may differ in each value.
-  if (found) warnOnce(onConsole(judge), "changed-value", found.slice(found.indexOf(": ") + 2));
+  checkStored(value, onConsole(judge));
   return json;
 }
 

@@ -18,13 +18,10 @@ interface WarnOptions {
 const maxWarned = 2000;
 const warned = new Set<string>();
 
-/** The codes that any client or worker silences. They apply to definitions and values that belong to neither. */
-export const silencedInProcess = new Set<string>();
-
 /** Logs a warning with its code. */
 export function warn(judge: Judge, code: WarningCode, message: string, options: WarnOptions = {}): void {
   const { once, withPlace, headline = message, detail } = options;
-  if (judge.silence ? judge.silence.includes(code) : silencedInProcess.has(code)) return;
+  if (judge.silence?.includes(code)) return;
   if (once !== undefined) {
     if (warned.has(once) || warned.size >= maxWarned) return;
     warned.add(once);

@@ -1,29 +1,12 @@
 // The calls that a worker makes before it takes work, and after a restore.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { isDeepStrictEqual } from "node:util";
 import { describe, hasCode, NoToken, OutcomeUnknown } from "../errors.js";
 import type { Settings } from "../connection/client-settings.js";
 import { NodeTooOld } from "../connection/node-version.js";
-import { encodeLimits, type Queue } from "../client/queues.js";
-import { withoutUndefined } from "../checks/rules.js";
 import type { Message } from "../wire.js";
 
 const retryMs = 1000;
-
-/** Returns the encoded limits by the name of their queue. Other code or an operator owns a queue without limits. */
-export function limitsOf(queues: readonly (Queue | undefined)[]): Map<string, Message> {
-  const all = new Map<string, Message>();
-  for (const queue of queues) {
-    const limits = withoutUndefined(encodeLimits(queue?.limits ?? {}));
-    if (!queue || Object.keys(limits).length === 0) continue;
-    if (!isDeepStrictEqual(all.get(queue.name) ?? limits, limits)) {
-      throw new TypeError(`the worker has two definitions of queue ${queue.name} with different limits: define the queue once`);
-    }
-    all.set(queue.name, limits);
-  }
-  return all;
-}
 
 /** Waits for a node that is new enough, and then sets the code's limits of the queues. */
 export async function startUp({ transport, sessions }: Settings, queues: Map<string, Message>, stop: AbortSignal): Promise<void> {

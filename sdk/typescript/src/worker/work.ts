@@ -18,7 +18,8 @@ import { declared, type Queue } from "../client/queues.js";
 import { oldestDefaults } from "../checks/releases.js";
 import { checked, only, shape } from "../checks/rules.js";
 import { checkRuntime } from "../runtime/requirements.js";
-import { limitsOf, startUp } from "./startup.js";
+import { QueueLimits } from "../client/queue-limits.js";
+import { startUp } from "./startup.js";
 import { Subscriptions } from "../handlers/subscriptions.js";
 import type { ClientOptions } from "../types.js";
 import { VERSION } from "../version.js";
@@ -33,7 +34,7 @@ export interface WorkOptions extends ClientOptions {
   steps?: readonly Step[];
   /** The handlers of the subscriptions that this worker consumes. */
   handlers?: readonly Subscriber[];
-  /** The queues that only calls of ctx.run name. The worker sets their limits too when it starts. */
+  /** The queues that only calls of ctx.run name. The worker sets their limits when it starts, instead of at their first use. */
   queues?: readonly Queue[];
   /** Middleware that wraps each attempt of a step or handler. The first is the outermost. */
   around?: readonly Middleware[];
@@ -89,7 +90,11 @@ async function serve(client: Client, options: WorkOptions, subscriptions: Subscr
   const settings = settingsOf(client);
   const { judge } = settings;
   const used = [...workflows, ...steps].map((definition) => definition.options?.queue).concat(options.queues);
-  const queues = limitsOf(used);
+  const ended = new AbortController();
+  const setLimits = (limits: Map<string, Message>) => {
+    startUp(settings, limits, ended.signal).catch((error) => judge.warn("edri: the worker could not set the limits of its queues", error));
+  };
+  const queues = new QueueLimits(used, setLimits);
   const link = new Link(settings, queues);
   const copies = new Copies(workflows, link, judge.warn, judge.silence);
   const attempts = new Attempts(steps, link, client, judge, around);
@@ -109,14 +114,13 @@ async function serve(client: Client, options: WorkOptions, subscriptions: Subscr
       return { name, version, ...same, retentionMs, gracePeriodMs, queue, inherit, exactReplay: true, reportsUnfinished: true };
     }),
   };
-  const ended = new AbortController();
   let lastEpoch = "";
   const onHello = (epoch: string = lastEpoch) => {
     if (lastEpoch && epoch !== lastEpoch) {
       const advice = "old revisions may now mean other data, so restart the worker if its steps or handlers cache revisions";
       judge.warn("edri: the worker's cluster was restored or replaced", new EdriError("epoch_changed", advice));
       // The backup may have the limits of an earlier deploy.
-      startUp(settings, queues, ended.signal).catch((error) => judge.warn("edri: the restored queues keep their limits", error));
+      setLimits(queues.byName);
     }
     lastEpoch = epoch;
     options.onReady?.();
@@ -139,7 +143,7 @@ async function serve(client: Client, options: WorkOptions, subscriptions: Subscr
   };
   const disconnected = () => [copies, attempts, deliveries, link.inputs].forEach((part) => part.disconnected());
 
-  await startUp(settings, queues, stop);
+  await startUp(settings, queues.byName, stop);
   await subscriptions.define(stop);
   if (stop.aborted) return;
   const abort = new AbortController();

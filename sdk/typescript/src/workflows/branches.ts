@@ -15,6 +15,8 @@ export interface Awaited {
   onClose?: string;
   canceled?: boolean;
   promise?: object;
+  /** The turn in which the workflow's own context has begun it. */
+  begunIn?: Message;
   /** A compensation has used the promise. In a run with older rules, nothing shows whether it has lost a race. */
   isUsed?: boolean;
   /** Ends the wait for a child that is left to its close policy. */

@@ -1,6 +1,5 @@
 // Turns the calls of a workflow's code into commands. context.ts describes each call.
 
-import { checkQueue, checkRetry, tryParse } from "./advice.js";
 import type {
   BatchOptions,
   Cancelable,
@@ -24,17 +23,23 @@ import { fromJSON } from "../values/exact-json.js";
 import { encodePassSignal } from "../operations/pass-signal.js";
 import { decode } from "../reader.js";
 import { receive } from "./signals.js";
-import { withoutUndefined } from "../checks/rules.js";
+import { doubt } from "../checks/mistakes-stored.js";
+import { mustFit } from "./schema-checks.js";
 import { Scope } from "./scope.js";
 import { BatchWaiter, undecodedSignal } from "./signal-batches.js";
 import { checkMethods, ofContext } from "../checks/signatures.js";
 import type { NewEvent, Recorded } from "../types.js";
-import { takesAsIs } from "../values/round-trip.js";
+import { checkStored, takesAsIs } from "../values/round-trip.js";
 import { Waits } from "./waits.js";
 import type { Message } from "../wire.js";
-import { encodeOptions, encodeRetry, type Step, type StepOptions } from "./definitions.js";
+import { encodeOptions, encodeRetry, type Step, type StepOverrides } from "./definitions.js";
+import { overridden } from "./step-overrides.js";
 
-const yearMs = 365 * 24 * 3_600_000;
+/** Reports whether a function cannot read any argument. Its length alone does not tell, because of rest parameters. */
+function takesNothing(code: object): boolean {
+  const source = Function.prototype.toString.call(code);
+  return /^(async\s*)?(function\b[^(]*)?\(\s*\)/.test(source) && !/\barguments\b|\[native code\]/.test(source);
+}
 
 function encodeStart(workflow: { name: string } | string, value: unknown, options: SpawnOptions): Message {
   const { id, conflict, attributes, memo, priority } = options;
@@ -85,20 +90,17 @@ export class Calls implements Record<keyof Context, unknown> {
     return controller.signal;
   }
 
-  run({ name, options: own }: Step, value?: unknown, options: StepOptions & Cancelable = {}) {
+  run(step: Step, value?: unknown, options: StepOverrides & Cancelable = {}) {
+    const { name, options: own } = step;
     this.#copy.mustArrive(value, `input of step ${name}`);
-    const given = withoutUndefined(options);
-    checkRetry(this.#copy, name, own.retry, given.retry);
-    if (given.queue) checkQueue(this.#copy, given.queue);
-    const all = { ...own, ...("queueTimeout" in given && { slotTimeout: undefined }), ...given };
+    const all = overridden(step, options, this.#copy.judge);
+    if (options.queue && !this.#copy.turn.replay) this.#copy.host.queues.add(options.queue);
     const command = { op: "step", name, value, ...(Object.keys(all).length > 0 && encodeOptions(all)) };
     return this.#waits.operation(command, options, undefined, own.throws);
   }
 
   sleep(time: Duration | Date, options: Cancelable = {}) {
     const ms = time instanceof Date ? time.getTime() - this.now().getTime() : milliseconds(time);
-    if (typeof time === "number" && Math.abs(time - this.#copy.turn.now) < 5 * yearMs)
-      this.#copy.advise("timestamp-as-duration", "sleep takes a number as a duration, so this timestamp means decades: pass new Date(timestamp)");
     return this.#waits.operation({ op: "timer", ms: Math.max(0, ms) }, options);
   }
 
@@ -128,12 +130,14 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   emitAt(time: Date, stream: string, { type, data, schema }: NewEvent) {
-    tryParse(this.#copy, schema, data, `event ${type} of emitAt`);
+    mustFit(this.#copy, schema, data, `event ${type} of emitAt`);
+    checkStored(data, this.#copy.judge);
     return this.#waits.operation({ op: "emit", name: type, value: data, stream, atMs: time.getTime() }, {});
   }
 
   request(type: string | { type: string; response?: Schema }, value?: unknown, options: RequestOptions = {}) {
     const { stream, subject, retry, timeout, signal } = options;
+    checkStored(value, this.#copy.judge);
     const command = { op: "request", name: nameOf(type), value, stream, subject, timeoutMs: milliseconds(timeout) };
     const schema = typeof type === "string" ? undefined : type.response;
     const read = (data: unknown) => (schema ? accept(this.#copy, schema, data, "the response") : data);
@@ -204,7 +208,7 @@ export class Calls implements Record<keyof Context, unknown> {
   onUpdate(
     name: string,
     handler: (input: unknown) => unknown,
-    options: Checking<unknown> & { validate?(input: unknown): void } = {},
+    options: Checking<unknown> & { validate?(input: unknown): unknown } = {},
   ): void {
     this.#copy.mayChange();
     const read = (input: unknown) => accept(this.#copy, options.schema, input, `update ${name}`);
@@ -217,11 +221,11 @@ export class Calls implements Record<keyof Context, unknown> {
     return this.until(() => this.#copy.runningUpdates === 0);
   }
 
-  compensate(undo: Step | ((ctx: Calls) => Promise<unknown>), input?: unknown, options?: StepOptions): void {
+  compensate(undo: Step | ((ctx: Calls) => Promise<unknown>), input?: unknown, options?: StepOverrides): void {
     this.#copy.mayChange();
     this.#copy.mustArrive(input, `input of step ${undo.name}`);
-    if (typeof undo === "function" && input !== undefined)
-      this.#copy.advise("ignored-input", "compensate passes no input to a function: pass a step, or use the input inside the function");
+    if (typeof undo === "function" && (input !== undefined || options !== undefined))
+      doubt(this.#copy.judge, "compensate passes no input or options to a function: pass a step, or use them inside the function");
     const ctx = this.withoutCancel();
     const value = input === undefined ? input : fromJSON(encodeValue(input));
     const call = async () => (typeof undo === "function" ? undo(ctx) : ctx.run(undo, value, options));
@@ -230,14 +234,14 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   async withTimeout(time: Duration, code: (ctx: Calls) => Promise<unknown>) {
+    if (takesNothing(code))
+      doubt(this.#copy.judge, "withTimeout cannot stop code that uses the outer context: write withTimeout(time, (ctx) => ...)");
     const scope = new Scope();
     const parent = this.#scope;
     if (parent.error) throw parent.error;
     const cancel = (error: Failure) => scope.cancel(error);
     let timeout: Failure | undefined;
     const stopTimer = this.#waits.timer(time, () => {
-      if (code.length === 0 && scope.listeners.size === 0)
-        this.#copy.advise("outer-context", "withTimeout cannot stop code that uses the outer context: write withTimeout(time, (ctx) => ...)");
       timeout = new Failure(timedOut, `the time of ${time} is over`);
       this.#copy.unfinished.waitCanceled(timeout);
       cancel(timeout);

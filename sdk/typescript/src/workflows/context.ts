@@ -5,7 +5,7 @@ import type { EventType, Named, RequestType, Schema } from "../operations/event-
 import type { Duration } from "../values/duration.js";
 import type { Startable } from "../client/runs.js";
 import type { Filter, NewEvent, Recorded, Run, StartOptions } from "../types.js";
-import type { RetryPolicy, Step, StepOptions } from "./definitions.js";
+import type { RetryPolicy, Step, StepOverrides } from "./definitions.js";
 
 export interface RunInfo {
   id: string;
@@ -106,8 +106,8 @@ export interface Context {
   /** Aborted when the waits of this context are canceled. */
   readonly signal: AbortSignal;
 
-  /** Runs a step. The options replace the step's own options. */
-  run<In, Out>(step: Step<In, Out>, ...rest: Arguments<In, StepOptions & Cancelable>): Promise<Arrived<Out>>;
+  /** Runs a step. The step keeps each option that the call does not name, also in its retry policy. null removes an option. */
+  run<In, Out>(step: Step<In, Out>, ...rest: Arguments<In, StepOverrides & Cancelable>): Promise<Arrived<Out>>;
   /** Waits for a durable timer. */
   sleep(time: Duration | Date, options?: Cancelable): Promise<void>;
   /** Starts a run, and returns its result. */
@@ -152,17 +152,17 @@ export interface Context {
 
   /** Answers a query, also after the run's end. The handler must neither wait nor change anything. */
   onQuery<In = unknown>(name: string, handler: (input: In) => unknown, options?: Checking<In>): void;
-  /** Handles an update, unless `validate` throws. The handler may wait. */
+  /** Handles an update, unless `validate` throws or returns false. The handler may wait. */
   onUpdate<In = unknown>(
     name: string,
     handler: (input: In) => unknown,
-    options?: Checking<In> & { validate?(input: In): void },
+    options?: Checking<In> & { validate?(input: In): unknown },
   ): void;
-  /** Accepts no more updates, and waits for the handlers that run. */
+  /** Waits for the update handlers that run. Later updates wait until the run has no open step, request or child. */
   drainUpdates(): Promise<void>;
 
   /** Registers work that undoes a step. If the workflow throws a Failure, it runs, the last registered first. */
-  compensate<In>(step: Step<In, unknown>, ...rest: Arguments<In, StepOptions>): void;
+  compensate<In>(step: Step<In, unknown>, ...rest: Arguments<In, StepOverrides>): void;
   compensate(undo: (ctx: Context) => Promise<unknown>): void;
   /** Calls code with a context whose waits end after a time, with the Failure "edri.timeout". */
   withTimeout<T>(time: Duration, code: (ctx: Context) => Promise<T>): Promise<T>;

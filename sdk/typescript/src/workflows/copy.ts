@@ -17,7 +17,6 @@ import { hasOlderRules, rulesThatAdopt } from "./rules-stored.js";
 import { Scope, type Waiter } from "./scope.js";
 import { checkSent, checkValue } from "../values/round-trip.js";
 import { Unfinished } from "./unfinished.js";
-import type { WarningCode } from "../warnings/warning-codes.js";
 import { warnOnce } from "../warnings/warnings.js";
 import type { Message } from "../wire.js";
 
@@ -144,8 +143,7 @@ export class Copy implements Guarded {
       const handler = kind === "query" ? this.queries.get(name) : this.updates.get(name)?.validate;
       if (!handler) throw new Failure("edri.not_found", `the run has no handler of the ${kind} ${name}`);
       const value = await handler(input);
-      if (kind === "update" && value === false)
-        this.advise("validator-returns-false", `the validator of update ${name} returns false, which accepts the update: throw an error to reject it`);
+      if (kind === "update" && value === false) throw new Failure("edri.invalid", `the validator of update ${name} returned false`);
       if (kind !== "query") return;
       checkSent(value, `result of query ${name}`, this.judge);
       answer.value = fromJSON(encodeValue(value ?? null));
@@ -274,10 +272,6 @@ export class Copy implements Guarded {
     return error;
   }
 
-  advise(code: WarningCode, message: string): void {
-    warnOnce(this.judge, code, `workflow ${this.start.workflow}: ${message}`);
-  }
-
   /** Pauses the run if a value is refused. A replay lets it pass, and a run with older rules at most warns. */
   mustArrive(value: unknown, what: string): void {
     if (!this.start.rules || this.turn.replay) return;
@@ -341,8 +335,11 @@ export class Copy implements Guarded {
     if (!isPlaying(this)) return this.crash("the workflow ended after a promise that does not come from its context");
     if (command.op === "return") this.mustArrive(command.value, `result of workflow ${this.start.workflow}`);
     const [unawaited] = this.unfinished.unawaited.values();
-    if (unawaited && command.op !== "fail")
-      this.advise("missing-await", `the run ends, but never awaited its ${unawaited}: check for a missing await`);
+    // It only warns, because correct code may begin a wait early, and then not need it.
+    if (unawaited && command.op !== "fail") {
+      const message = `the run ends, but never awaited its ${unawaited}: check for a missing await`;
+      warnOnce(this.judge, "missing-await", `workflow ${this.start.workflow}: ${message}`);
+    }
     this.#last ??= this.#encode({ at: this.start.trace && this.program.place, ...command }, false);
   }
 

@@ -5,6 +5,8 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Copy } from "./copy.js";
+import { doubt } from "../checks/mistakes-stored.js";
+import { isPlaying } from "../runtime/guards.js";
 import { Failure } from "../errors.js";
 import { decodeFailure, encodeFailure, recorded, timedOut } from "../operations/failures.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
@@ -14,6 +16,8 @@ export type ErrorClass = abstract new (...args: never[]) => Error;
 
 const maxFieldLength = 64 << 10;
 const declaredKey = "edri.declared";
+/** Code that prints or inspects any error reads these fields, so they may be missing. */
+const readByLoggers = ["cause", "errors", "message", "stack"];
 
 // By the host's message.
 const options = new Map([
@@ -45,19 +49,20 @@ export function checkClasses(classes: readonly ErrorClass[] = []): void {
 }
 
 /** Returns the final failure that records a declared error. Any other error is returned as it is. */
-export function asFailure(error: unknown, classes: readonly ErrorClass[], warn: (message: string) => void): unknown {
+export function asFailure(error: unknown, classes: readonly ErrorClass[]): unknown {
   if (!(error instanceof Error) || !classes.some((c) => error instanceof c)) return error;
   const names: string[] = [];
   for (let c = error.constructor; c?.name && c !== Error; c = Object.getPrototypeOf(c)) names.push(c.name);
   const fields: Message = { name: error.name };
+  const lost: string[] = [];
   const known = error instanceof Failure ? ["type", "details", "final"] : [];
   for (const [name, value] of Object.entries(error)) {
     if (value === undefined || known.includes(name)) continue;
     if (comesBack(value)) fields[name] = value;
-    else warn(`the workflow gets ${names[0]} without its field ${name}, which is not plain JSON`);
+    else if (!readByLoggers.includes(name)) lost.push(name);
   }
   const { type, message, details } = encodeFailure(error);
-  const declared = { classes: names, fields, details };
+  const declared = { classes: names, fields, details, lost: lost.length > 0 ? lost : undefined };
   return new Failure(type === "Error" ? names[0] : type, message, { details: { [declaredKey]: declared }, final: true });
 }
 
@@ -74,7 +79,7 @@ function comesBack(value: unknown): boolean {
 export function errorOf(copy: Copy, command: Message, error: Message, classes: readonly ErrorClass[] = []): Failure {
   const { type, message, details } = error;
   const declared = details?.[declaredKey];
-  if (declared?.classes) return rebuild({ ...error, details: declared.details }, declared, classes);
+  if (declared?.classes) return rebuild(copy, { ...error, details: declared.details }, declared, classes);
   const option = options.get(details?.timeout ?? message);
   if (type !== timedOut || !copy.adopts("edri.timeouts")) return decodeFailure(error);
   const own = options.has(message); // else it has happened inside a child
@@ -83,11 +88,27 @@ export function errorOf(copy: Copy, command: Message, error: Message, classes: r
 }
 
 /** Calls no code of the class, since its constructor may take anything. */
-function rebuild(error: Message, declared: Message, classes: readonly ErrorClass[]): Failure {
+function rebuild(copy: Copy, error: Message, declared: Message, classes: readonly ErrorClass[]): Failure {
   const failure = decodeFailure(error);
   const [nearest] = declared.classes.flatMap((name: string) => classes.filter((c) => c.name === name));
   if (!nearest) return failure;
   recorded.set(failure, decodeFailure(error));
   Object.defineProperties(failure, Object.getOwnPropertyDescriptors(declared.fields ?? {}));
+  for (const name of declared.lost ?? []) Object.defineProperty(failure, name, lostField(copy, nearest.name, name));
   return Object.setPrototypeOf(failure, nearest.prototype);
+}
+
+/** Pauses the run if its code reads a field that the history could not store. Most code never reads such a field. */
+function lostField(copy: Copy, className: string, name: string): PropertyDescriptor {
+  const remedy = "store plain JSON of at most 64 KiB in that field and reset the run, or do not read the field";
+  return {
+    configurable: true,
+    get() {
+      if (isPlaying(copy)) doubt(copy.judge, `the step's error ${className} has lost its field ${name}: ${remedy}`);
+      return undefined;
+    },
+    set(value: unknown) {
+      Object.defineProperty(this, name, { value, writable: true, enumerable: true });
+    },
+  };
 }

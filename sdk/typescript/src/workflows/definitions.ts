@@ -24,7 +24,7 @@ export interface RetryPolicy {
   max?: Duration;
   /** The share by which a wait varies. Default: 0.2. */
   jitter?: number;
-  /** The types of failures that reach the workflow at once. */
+  /** The types of failures that reach the workflow at once. A step's definition may also list the names of error classes. */
   nonRetryable?: readonly string[];
   /** Pauses the run when no attempt is left, so that a person can retry the step. */
   pause?: boolean;
@@ -52,6 +52,14 @@ export interface StepOptions {
   priority?: number;
   /** The history keeps the input, and the console shows it. */
   recordInput?: boolean;
+}
+
+export type Removable<T> = { [Name in keyof T]: T[Name] | null };
+
+/** The options of one call of a step. null removes one of the step's own options, and "" removes its key. */
+export interface StepOverrides extends Removable<Omit<StepOptions, "retry" | "key">>, Pick<StepOptions, "key"> {
+  /** Changes the step's retry policy. The fields that it does not name keep their values. */
+  retry?: Removable<RetryPolicy> | null;
 }
 
 /** The options of a step's definition. A call cannot replace throws. */

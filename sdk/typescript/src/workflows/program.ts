@@ -1,12 +1,12 @@
 // Calls a workflow's function, and its compensations if it fails.
 
-import { checkNextInput } from "./advice.js";
 import { Calls } from "./calls.js";
 import type { Context } from "./context.js";
 import { accept, type Copy, type Program } from "./copy.js";
 import { encodeFailure, failureOf } from "../operations/failures.js";
 import { isPlaying } from "../runtime/guards.js";
-import { awaitCompensation, awaitOpenWork, mustAwaitCompensation } from "./settle.js";
+import { checkNextInput } from "./schema-checks.js";
+import { awaitCompensation, awaitOpenWork, mustAwaitCompensation, refuseLateWork } from "./settle.js";
 import type { Message } from "../wire.js";
 import type { Workflow } from "./definitions.js";
 
@@ -17,7 +17,10 @@ export function programOf({ code, options, place }: Workflow): Program {
     let parsedInput: unknown;
     try {
       const end = await new Promise<Message>((resolve, reject) => {
-        copy.onContinue = resolve;
+        copy.onContinue = (command) => {
+          if (!command.version) checkNextInput(copy, options.input, parsedInput, command.value);
+          resolve(command);
+        };
         const call = (parsed: unknown) => {
           parsedInput = parsed;
           return code(ctx, parsed as never);
@@ -25,9 +28,9 @@ export function programOf({ code, options, place }: Workflow): Program {
         const result = options.input ? accept(copy, options.input, input, "the input").then(call) : call(input);
         Promise.resolve(result).then((value) => resolve({ op: "return", value }), reject);
       });
-      if (end.op === "continue" && !end.version) checkNextInput(copy, options.input, parsedInput, end.value);
       // A loop that never waits would miss its cancellation, and start the steps that it has just called.
       if (end.op === "continue" && copy.settles && isPlaying(copy)) copy.takePendingCancel();
+      if (end.op === "return" && copy.settles && isPlaying(copy)) refuseLateWork(copy);
       if (copy.branches.runCanceled && copy.branches.needStop()) await copy.branches.stop();
       if (copy.settles && !copy.timedOut && isPlaying(copy)) await awaitOpenWork(copy);
       if (copy.timedOut) throw copy.root.error;

@@ -3,6 +3,7 @@
 import type { Awaited } from "./branches.js";
 import type { Copy } from "./copy.js";
 import { hasLostRace, isAwaited } from "../runtime/awaited-promises.js";
+import type { Message } from "../wire.js";
 
 /** Waits for the owed work of a function that has succeeded, for at most the grace period. */
 export async function awaitOpenWork(copy: Copy): Promise<void> {
@@ -13,6 +14,16 @@ export async function awaitOpenWork(copy: Copy): Promise<void> {
   const grace = copy.begin({ op: "grace" });
   copy.operations.set(grace, () => copy.operations.delete(grace));
   await branches.whenAllWait(() => !copy.operations.has(grace) || copy.timedOut || !hasOwedWork(copy));
+}
+
+/** Pauses a run whose function returns before it has seen its cancellation, and would still start work that it has just called. */
+export function refuseLateWork(copy: Copy): void {
+  const { turn, branches } = copy;
+  if (branches.runCanceled || !turn.news?.some((news: Message) => news.cancel)) return;
+  const isLate = ({ op, begunIn, promise }: Awaited) => (op === "step" || op === "child") && begunIn === turn && !isAwaited(promise ?? {});
+  if (!hasOwedWork(copy, 0, isLate)) return;
+  const remedy = "await the call, or make it on ctx.withoutCancel() if it must run anyway";
+  copy.judge.refuse(`the run is canceled, but its function calls a step or a child and returns without waiting: ${remedy}`);
 }
 
 /** Reports whether a compensation may have left work. The numbers of its operations are above `before`. */

@@ -33,6 +33,7 @@ export class Waits {
     const promise = this.wait(signal, undefined, command.op === "timer" ? "timer" : "", this.begins(command, read, throws, begun));
     const awaited = this.#copy.branches.awaited.get(begun.seq ?? 0);
     if (awaited) awaited.promise = promise;
+    if (awaited && this.#scope === this.#copy.root) awaited.begunIn = this.#copy.turn;
     if (awaited && this.#copy.branches.compensates && !this.#copy.settles && !["child", "timer"].includes(awaited.op))
       onFirstUse(promise, () => (awaited.isUsed = true));
     if (command.op === "child" && begun.seq) this.#copy.unfinished.watchChild(begun.seq, promise);

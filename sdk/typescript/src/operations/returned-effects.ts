@@ -1,4 +1,4 @@
-// Recognizes the effects that a step returns as if it were an event handler.
+// Recognizes the effects that a step or a request's handler returns as if it were an event handler.
 
 import type { Op } from "../types.js";
 
@@ -17,7 +17,7 @@ const required: Record<Op["op"], string[]> = {
   terminate: ["run"],
 };
 
-/** Reports whether a step's result is an effect, or a list with an effect. */
+/** Reports whether a result is an effect, or a list with an effect. */
 export function hasEffects(result: unknown): boolean {
   return Array.isArray(result) ? result.some(isEffect) : isEffect(result);
 }
