@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ._internal.checks.rules import integer, text, tolerate
+from ._internal.checks.rules import convert, integer, text
 
 
 class Error(Exception):
@@ -46,8 +46,8 @@ class Problem(Exception):
     """A negative answer to a request (RFC 9457). A handler raises it, and so does the caller's call."""
 
     def __init__(self, status: int, title: str, detail: str = "", type: str = "about:blank") -> None:
-        status = status if isinstance(status, int) else tolerate(integer, status, "status of Problem")
-        title, detail, type = (tolerate(text, each, "a text of Problem") for each in (title, detail, type))
+        status = status if isinstance(status, int) else convert(integer, status, "status of Problem")
+        title, detail, type = (convert(text, each, "a text of Problem") for each in (title, detail, type))
         super().__init__(status, title, detail, type)
         self.status, self.title, self.detail, self.type = status, title, detail, type
 

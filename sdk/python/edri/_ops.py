@@ -10,7 +10,7 @@ from typing import Any, Literal, Union
 from ._internal.operations.delayed import AppendLater as AppendLater
 from ._internal.operations.delayed import CancelLater as CancelLater
 from ._internal.operations.delayed import encode_later
-from ._internal.values.encode import encode_input, to_json
+from ._internal.values.encode import encode_input, encode_message, to_json
 from ._internal.checks.options import checked
 from ._internal.operations.run_names import encode_followed, encode_run
 from ._internal.operations.start import Conflict as Conflict
@@ -160,7 +160,7 @@ def encode_op(op: Op, source: str) -> Message:
         root = "effect/" if op.cause else ""  # effect ids begin with the run's id up to its first slash
         return {"startRun": {**encode_start(op), "id": op.id or f"{root}{uuid.uuid4()}"}}
     if isinstance(op, Signal):
-        return {"signalRun": {**encode_followed(op.run), "signal": {"name": op.name, "input": to_json(op.input)}}}
+        return {"signalRun": {**encode_followed(op.run), "signal": {"name": op.name, "input": str(encode_message(op.input))}}}
     if isinstance(op, (Cancel, Terminate)):
         run = encode_followed(op.run) if isinstance(op, Cancel) else encode_run(op.run)
         return {"cancelRun" if isinstance(op, Cancel) else "terminateRun": {**run, "reason": op.reason}}
@@ -180,7 +180,7 @@ def encode_start(op: Start) -> Message:
         "attributes": to_json(op.attributes) if op.attributes else None,
         "memo": None if op.memo is None else to_json(op.memo),
         "correlation": op.correlation,
-        "signal": op.signal and {"name": op.signal[0], "input": to_json(op.signal[1])},
+        "signal": op.signal and {"name": op.signal[0], "input": str(encode_message(op.signal[1]))},
         **({"priority": op.priority} if op.priority else {}),  # an empty field would change the digests of idempotency keys
         **({"cause": op.cause} if op.cause else {}),
         **({"passSignal": True} if op.pass_signal else {}),

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Generic, Literal, Protocol, Typ
 
 from ._internal.values.encode import from_json, to_json
 from ._internal.checks.options import checked
+from ._internal.values.constraints import check_constraints
 from ._internal.values.duration import Seconds, in_seconds
 from ._internal.values.from_plain import from_plain
 from ._internal.operations.event_types import type_name
@@ -85,7 +86,7 @@ class Recorded:
 
     def decode(self, cls: builtins.type[T]) -> T:
         """Returns the data as an instance of a class. Raises ValueError if it does not fit."""
-        return cast(T, from_plain(self.data, cls))
+        return cast(T, check_constraints(from_plain(self.data, cls), cls))
 
 
 @dataclass(frozen=True)
@@ -106,7 +107,7 @@ class Entry:
 
     def decode(self, cls: type[T]) -> T:
         """Returns the value as an instance of a class. Raises ValueError if it does not fit."""
-        return cast(T, from_plain(self.value, cls))
+        return cast(T, check_constraints(from_plain(self.value, cls), cls))
 
 
 @checked

@@ -19,13 +19,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 from ._internal.checks.options import checked
-from ._internal.operations.event_types import type_name, warn_of_renamed_pointers
+from ._internal.operations.event_types import check_pointers, type_name
 from ._internal.operations.start import Conflict, Reuse, check_pass_signal
 from ._internal.values.duration import Seconds
 from ._internal.values.encode import encode_input
-from ._internal.values.pydantic_unset import inside_run
 from ._internal.workflows import guard as _guard
-from ._internal.workflows.advice import warn_if_discarded, warn_of_timestamp
 from ._internal.workflows.compensations_stored import warn_if_arguments_change
 from ._internal.workflows.copy import ContinueAsNew, Copy
 from ._internal.workflows.declared_errors import Origin
@@ -34,6 +32,7 @@ from ._internal.workflows.event_wait import EventWait
 from ._internal.workflows.function import Function, decode
 from ._internal.workflows.futures import Future, Operation, Sending, Task
 from ._internal.workflows.loop import running_loop
+from ._internal.workflows.mistakes import check_wait, check_work
 from ._internal.workflows.replay_checks import condition_holds
 from ._internal.workflows.signals import receive_batch, take_signal
 from ._internal.workflows.unfinished import OWED, compensation_name, mark_losers
@@ -162,7 +161,7 @@ def upsert(**attributes: Any) -> None:
 
 @contextmanager
 def unchecked() -> Iterator[None]:
-    """Lets a block read the clock or use randomness, as for a metric. The values must not steer the workflow."""
+    """Lets a block read the clock, use randomness or start a thread, as for a metric. That must not steer the workflow."""
     token = _guard.unchecked.set(True)
     try:
         yield
@@ -191,8 +190,8 @@ def sleep(seconds: Seconds) -> Future[None]:
     """Starts a durable timer. In a workflow, asyncio.sleep does the same."""
     copy = _copy("sleep")
     ms = milliseconds(max(0, seconds))
-    warn_if_discarded("flow.sleep")
-    warn_of_timestamp(ms or 0, copy.turn["now"])
+    check_wait("flow.sleep")
+    copy.check_duration(ms or 0)
     return Operation(copy, {"op": "timer", "ms": ms}, lambda _: None)
 
 
@@ -200,7 +199,7 @@ def sleep(seconds: Seconds) -> Future[None]:
 def until(condition: Callable[[], object], *, timeout: Seconds | None = None) -> Future[None]:
     """Waits until a plain function of the code's variables is true. Raises TimeoutError after the timeout."""
     copy = _copy("until")
-    warn_if_discarded("flow.until")
+    check_wait("flow.until")
     return Watch(copy, partial(condition_holds, copy, condition), lambda: None, timeout)
 
 
@@ -216,7 +215,7 @@ def receive(name: str, cls: Any = Any, *, timeout: Seconds | None = None) -> Fut
     An input that does not fit cls is taken, and raises the Failure edri.invalid. Uncaught, that pauses the run.
     """
     copy = _copy("receive")
-    warn_if_discarded("flow.receive")
+    check_wait("flow.receive")
     return Watch(copy, partial(pending, name), partial(take_signal, copy, name, cls), timeout, name)
 
 
@@ -240,7 +239,8 @@ def on_query(name: str, handler: Callable[..., Any]) -> None:
 def on_update(name: str, handler: Callable[..., Any], *, validate: Callable[..., object] | None = None) -> None:
     """Answers an update. The handler takes one input or none, and may do all that a workflow may.
 
-    validate gets the input first, and changes nothing. If it raises, the update is refused and leaves no trace.
+    validate gets the input first, and changes nothing. If it raises or returns False, the update is refused and
+    leaves no trace.
     """
     copy = _copy("on_update")
     copy.check_playing()
@@ -248,10 +248,13 @@ def on_update(name: str, handler: Callable[..., Any], *, validate: Callable[...,
 
 
 def drain_updates() -> Future[None]:
-    """Accepts no more updates, and waits for the running handlers. Call it before ContinueAsNew."""
+    """Waits for the running update handlers. Call it before ContinueAsNew.
+
+    Further updates wait for the next run, unless the code goes on to wait only for a signal, an event or a timer.
+    """
     copy = _copy("drain_updates")
     copy.do({"op": "drain"})
-    warn_if_discarded("flow.drain_updates")
+    check_wait("flow.drain_updates")
     return Watch(copy, lambda: not copy.updating, lambda: None, None)
 
 
@@ -320,9 +323,10 @@ def child(
     name, result = (workflow, Any) if isinstance(workflow, str) else (workflow.name, workflow.result_type)
     options = present(id=id, onClose=on_close, reuse=reuse.replace("_", "-"), conflict=conflict, priority=priority)
     options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
-    value = inside_run(encode_input, workflow, input)
+    value = encode_input(workflow, input)
     command = {"op": "child", "name": name, "value": value, **options, **_value("memo", memo)}
     origin = Origin("child " + name)
+    check_work("flow.child")
     return Operation(_copy("child"), command, lambda v: decode(v, result, "result of child " + name), True, origin)
 
 
@@ -350,7 +354,7 @@ def spawn(
         check_pass_signal(id, signal, conflict, reuse)
         options["passSignal"] = True
     name = workflow if isinstance(workflow, str) else workflow.name
-    value = inside_run(encode_input, workflow, input)
+    value = encode_input(workflow, input)
     command = {"op": "spawn", "name": name, "value": value, **_value("memo", memo)}
     return Sending(_copy("spawn"), {**command, **options}, lambda run: Run(run["id"], int(run["number"])))
 
@@ -397,6 +401,7 @@ def request(
     options = present(stream=stream, subject=subject, timeoutMs=milliseconds(timeout))
     command = {"op": "request", "name": type, **_value("value", data), **options, **present(retry=encode_retry(retry))}
     origin = Origin("request " + type)
+    check_work("flow.request")
     return Operation(_copy("request"), command, lambda v: decode(v, returns or Any, "response to " + type), False, origin)
 
 
@@ -419,9 +424,9 @@ def next_event(
     filter: Compares event attributes with `exact`, `prefix` or `suffix`. Combine conditions with `all`, `any` and
         `not`.
     """
-    warn_of_renamed_pointers(type, match or ())
+    check_pointers(type, match or ())
     options = present(match=match, streamPrefix=stream_prefix, filter=filter, after=str(after or ""))
-    warn_if_discarded("flow.next_event")
+    check_wait("flow.next_event")
     return EventWait(_copy("next_event"), {"op": "event", "name": type_name(type), **options}, timeout)
 
 

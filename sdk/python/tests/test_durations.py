@@ -1,13 +1,15 @@
 import unittest
 from datetime import timedelta
-from unittest.mock import patch
 
-from edri._internal.values import from_plain as _typed
+from edri._internal.values.encode import from_json, to_json
+from edri._internal.values.from_plain import from_plain
 
 
 class Durations(unittest.TestCase):
-    def test_nanoseconds_from_go_cause_a_warning(self):
-        for number, warns in [(10**9, True), (250_000_000, True), (1_000_000_001, True), (0, False), (86400, False), (1e9, False)]:
-            with self.subTest(number), patch.object(_typed, "warn") as warn:
-                self.assertEqual(_typed.from_plain(number, timedelta), timedelta(seconds=number))
-                self.assertEqual(warn.called, warns)
+    def test_nanoseconds_from_go_are_refused(self):
+        for number in 10**9, 250_000_000, 1_000_000_001:
+            self.assertRaisesRegex(ValueError, "nanoseconds", from_plain, number, timedelta)
+
+    def test_seconds_and_any_duration_from_python_are_read(self):
+        for number in 0, 86400, from_json(to_json(timedelta(seconds=10**9))):
+            self.assertEqual(from_plain(number, timedelta), timedelta(seconds=number))

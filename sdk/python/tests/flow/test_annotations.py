@@ -4,11 +4,13 @@
 
 import asyncio
 import decimal
+import json
 import unittest
 from collections.abc import Iterable
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
+from datetime import timedelta
 from typing import Annotated, Generic, Optional, TypeVar, Union
 from unittest.mock import patch
 
@@ -19,6 +21,7 @@ from edri._internal.handlers.definitions import Bound
 from edri._internal.operations.failures import encode_failure
 from edri._internal.steps.attempts import Attempt
 from edri._internal.values.encode import encode_input, to_json
+from edri._internal.warnings.scope import Within
 from edri._internal.workflows.declared_errors import as_failure
 from playing import Player, brief
 from test_round_trip import pydantic
@@ -32,9 +35,17 @@ class Missing(Exception): ...
 class Order:
     class DoesNotExist(Missing): ...
 
+    @dataclass
+    class Canceled:
+        id: int
+
 
 class User:
     class DoesNotExist(Missing): ...
+
+    @dataclass
+    class Canceled:
+        id: int
 
 
 @edri.event("paid")
@@ -83,6 +94,21 @@ class Base(unittest.TestCase):
         self.addCleanup(self.player.close)
         return brief(self.player.turn(start=self.player.begin(rules=5), **turn))
 
+    def pause(self, function, input=None):
+        """Returns why the first turn pauses the run."""
+        self.player = Player(function)
+        self.addCleanup(self.player.close)
+        *_, last = self.player.turn(start=self.player.begin(input, rules=7))
+        self.assertEqual(last["op"], "crash")
+        return last["message"]
+
+    def outcome(self, finish, value, raises=()):
+        """Returns what an attempt reports to its host."""
+        attempt = Attempt({})
+        attempt._raises = raises
+        finish(attempt, value)
+        return json.loads(b"{%b}" % attempt._result)
+
     def catches(self, raises, error, cls):
         step = edri.App().step("fail", raises=raises)(lambda: None)
 
@@ -94,7 +120,8 @@ class Base(unittest.TestCase):
 
         self.play(code)
         news = {"seq": 1, "error": encode_failure(as_failure(error, raises))}
-        return self.player.turn(news=[news])[-1].get("value")
+        last = self.player.turn(news=[news])[-1]
+        return last.get("value", last.get("message"))
 
 
 class Workflows(Base):
@@ -102,52 +129,80 @@ class Workflows(Base):
         async def code(cursor=""):
             return cursor
 
-        with self.warns("default is not used"):
-            self.assertEqual(self.play(code), ["return None"])
+        self.assertRegex(self.pause(code), "cursor would be None and not its default")
+        self.assertEqual(self.play(code, replay=True), ["return None"])
+        self.assertRaisesRegex(ValueError, "not its default", encode_input, edri.App().workflow()(code), None)
 
     def test_a_default_does_not_make_none_fit(self):
         async def code(n: int = 5): ...
 
         self.assertRaises(ValueError, encode_input, edri.App().workflow()(code), None)
 
-    def test_exceptions_with_one_name_warn(self):
-        for raises in [Missing], [User.DoesNotExist, Missing]:
-            with self.warns("share a name"):
-                self.assertFalse(self.catches(raises, Order.DoesNotExist(), Order.DoesNotExist))
-        with self.warns(""):
-            self.assertTrue(self.catches([Order.DoesNotExist], Order.DoesNotExist(), Order.DoesNotExist))
+    def test_an_exception_that_would_arrive_as_another_class_pauses_the_run(self):
+        for raises in (Missing,), (User.DoesNotExist, Missing):
+            outcome = self.outcome(Attempt._fail, Order.DoesNotExist(), raises)
+            self.assertTrue(outcome["pause"])
+            self.assertIn("share a name", outcome["error"]["message"])
+        self.assertIs(self.catches([Order.DoesNotExist], Order.DoesNotExist(), Order.DoesNotExist), True)
 
-    def test_a_step_that_acts_like_a_handler_warns(self):
-        with self.warns("not committed"), patch("edri._internal.steps.attempts.encode_as"):
-            Attempt({})._succeed([edri.Put("k", 1)])
-        with self.warns("final=True"):
-            Attempt({})._fail(edri.Problem(409, "no"))
+    def test_a_lost_field_pauses_the_run_if_a_default_would_hide_the_loss(self):
+        class Declined(Exception):
+            codes = ()
+
+        error = Declined()
+        error.socket = object()
+        self.assertNotIn("pause", self.outcome(Attempt._fail, error, (Declined,)))
+        error.codes = {51}
+        outcome = self.outcome(Attempt._fail, error, (Declined,))
+        self.assertTrue(outcome["pause"])
+        self.assertIn("field codes", outcome["error"]["message"])
+
+    def test_a_step_that_returns_effects_pauses_the_run(self):
+        outcome = self.outcome(Attempt._succeed, [edri.Put("k", 1)])
+        self.assertTrue(outcome["pause"])
+        self.assertIn("edri.attempt().commit", outcome["error"]["message"])
+
+    def test_a_step_retries_only_a_temporary_problem(self):
+        for status, final in (409, True), (429, False), (503, False):
+            error = self.outcome(Attempt._fail, edri.Problem(status, "no"))["error"]
+            self.assertEqual((error["type"], error.get("final", False)), ("Problem", final))
+
+    def test_a_method_without_an_instance_is_refused(self):
+        class Shop:
+            async def work(self): ...
+
+        app = edri.App()
+        for declare in app.workflow(), app.handler("a", types="t"), app.tunnel("b", types="t"):
+            self.assertRaisesRegex(TypeError, "no instance", declare, Shop.work)
+
+    def test_a_fault_without_a_line_names_the_function(self):
+        async def code(_):
+            return object()
+
+        self.assertRegex(self.pause(code), r"^\S+test_annotations\.py:\d+: ")
 
 
 class Handlers(Base):
-    def test_generators_warn_of_changed_and_returned_effects(self):
+    def test_a_generator_gives_what_it_yields_and_returns(self):
         async def filling(_):
             batch = []
-            yield append(batch)
-            batch.append(1)
-
-        async def correct(_):
-            yield append([1])
+            for item in 1, 2:
+                batch[:] = [item]
+                yield append(batch)
 
         def returning(_):
             yield append([1])
             return append([2])
 
-        for function, text in (filling, "after yield"), (correct, ""), (returning, "is ignored"):
-            with self.warns(text):
-                self.assertEqual(handle(function), handle(lambda _: append([1])))
+        for function in filling, returning:
+            self.assertEqual(handle(function), handle(lambda _: [append([1]), append([2])]))
 
     def test_events_that_share_an_object_warn(self):
         batch = []
         with self.warns("share one object"):
             handle(lambda _: [append(batch), append(batch)])
 
-    def test_a_thread_keeps_its_context(self):
+    def test_each_event_has_its_own_context(self):
         count = ContextVar("count", default=0)
 
         def handler(_):
@@ -155,25 +210,37 @@ class Handlers(Base):
             decimal.getcontext().prec += 1
             return append([count.get(), decimal.getcontext().prec])
 
-        with self.warns("context variable count"):
-            self.assertEqual(handle(handler, events=2), handle(lambda _: append([2, 30])))
+        self.assertEqual(handle(handler, events=2), handle(lambda _: append([1, 29])))
 
-    def test_a_union_with_versions_of_one_type_warns(self):
+    def test_a_union_with_versions_of_one_type_is_refused(self):
         def handler(event: Union[PaidIn, Paid]):
             return event
 
-        with self.warns("always gets Paid "):
-            self.assertEqual(Bound(handler, edri.Delivery, True)(delivery(vars(PaidIn(1, "JPY")))), Paid(1))
+        self.assertRaisesRegex(TypeError, "several classes", Bound, handler, edri.Delivery, True)
+        self.assertRaisesRegex(edri.Reject, "several classes", Bound(handler, edri.Delivery, False), delivery({"cents": 1}))
+
+    def test_the_second_class_with_one_name_is_refused(self):
+        def refund(_: Order.Canceled): ...
+        def survey(_: User.Canceled): ...
+        def book(_: Paid): ...
+        def convert(_: PaidIn): ...
+
+        app = edri.App()
+        for function in refund, book, convert:
+            app.handler(function.__name__)(function)
+        app.handler("typed", types="other")(survey)
+        self.assertRaisesRegex(ValueError, "Order.Canceled and .*User.Canceled", app.handler("survey"), survey)
+        with Within(app._scope.of_run(is_older_run=False)):
+            self.assertRaisesRegex(ValueError, "both be the event type", edri.Event.of, User.Canceled(1))
+        edri.App().handler("survey")(survey)
 
     def test_form_data_with_a_repeated_key_is_lossy(self):
         class Form(dict):
             def getlist(self, key):
                 return [1, 2] if key == "many" else [1]
 
-        with self.warns("repeated key"):
-            to_json(Form(many=2))
-        with self.warns(""):
-            to_json(Form(one=1))
+        self.assertRaisesRegex(ValueError, "repeated key", to_json, Form(many=2))
+        self.assertEqual(to_json(Form(one=1)), '{"one":1}')
 
     def test_a_mapping_may_have_an_unrelated_getall(self):
         class Settings(dict):
@@ -185,11 +252,21 @@ class Handlers(Base):
 
 @unittest.skipUnless(pydantic, "needs Pydantic 2")
 class Models(Base):
-    def test_models_with_an_iterable_warn(self):
+    def test_models_with_an_iterable_are_refused(self):
         model = pydantic.create_model("Items", x=(Iterable[int], ...))
-        with self.assertLogs("edri") as logs:
-            to_json(model(x=[1, 2]))
-        self.assertIn("annotate it as a list", logs.output[0])
+
+        async def code():
+            return {"items": model(x=[1, 2])}
+
+        self.assertRaisesRegex(ValueError, "annotate it as a list", to_json, model(x=[1, 2]))
+        self.player = Player(code)
+        self.addCleanup(self.player.close)
+        self.assertEqual(self.player.turn(start=self.player.begin(rules=7), replay=True)[-1]["op"], "return")
+
+    def test_models_refuse_nanoseconds_as_a_duration(self):
+        model = pydantic.create_model("Plan", waits=(list[timedelta], ...))
+        self.assertRaisesRegex(ValueError, "nanoseconds", delivery({"waits": [10**9]}).event.decode, model)
+        self.assertEqual(delivery({"waits": [60]}).event.decode(model).waits, [timedelta(minutes=1)])
 
     def test_models_for_partial_updates_warn(self):
         change = pydantic.create_model("Change", a=(Optional[int], None), b=(Optional[int], None))
@@ -204,29 +281,44 @@ class Models(Base):
         with self.warns("arrive as set"):
             Bound(handler, edri.Delivery, True)
 
-    def test_constraints_outside_models_warn(self):
-        described = Annotated[int, pydantic.Field(description="cents")]
-        for hint, text in (list[pydantic.PositiveInt], "constraints"), (described, ""):
+    def test_constraints_hold_outside_models(self):
+        @dataclass
+        class Line:
+            count: pydantic.PositiveInt
 
-            def handler(_: hint): ...
+        cases = [
+            (list[pydantic.PositiveInt], [1], [1, -5]),
+            (Optional[pydantic.PositiveInt], None, 0),
+            (dict[str, Line], {"a": {"count": 1}}, {"a": {"count": 0}}),
+            (Annotated[str, pydantic.AfterValidator(str.lower)], "a", "A"),
+        ]
+        for hint, good, bad in cases:
 
-            with self.warns(text):
-                Bound(handler, edri.Delivery, False)
+            def handler(_: hint):
+                return "called"
 
-    def test_models_with_other_names_in_events_warn(self):
+            async def code(_: hint): ...
+
+            with self.subTest(hint):
+                bound = Bound(handler, edri.Delivery, False)
+                self.assertEqual(bound(delivery(good)), "called")
+                self.assertRaisesRegex(edri.Reject, "its annotation", bound, delivery(bad))
+                self.assertRaisesRegex(ValueError, "its annotation", encode_input, edri.App().workflow()(code), bad)
+                self.assertIn("its annotation", self.pause(code, bad))
+                self.assertEqual(brief(self.player.turn(start=self.player.begin(bad, rules=7), replay=True)), ["return None"])
+
+    def test_models_with_other_names_in_events_are_refused(self):
         class Envelope(pydantic.BaseModel, Generic[T]):
             order_id: T = pydantic.Field(alias="orderId")
 
         async def code():
             await flow.next_event(Envelope, match={"/order_id": 1})
 
-        with self.warns("separate event type"):
-            edri.Event.of(Envelope[int](orderId=1))
-        with self.warns("/orderId"):
-            self.play(code)
+        self.assertRaisesRegex(ValueError, "another event type", edri.Event.of, Envelope[int](orderId=1))
+        self.assertIn("/orderId", self.pause(code))
+        self.assertEqual(self.play(code, replay=True), ["event Envelope"])
 
-    def test_the_error_of_models_warns(self):
+    def test_the_error_of_models_pauses_the_run(self):
         with self.assertRaises(ValueError) as raised:
             pydantic.TypeAdapter(int).validate_python("x")
-        with self.warns("cannot rebuild"):
-            self.assertFalse(self.catches([ValueError], raised.exception, ValueError))
+        self.assertIn("cannot rebuild", self.catches([ValueError], raised.exception, ValueError))

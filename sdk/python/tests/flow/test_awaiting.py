@@ -51,10 +51,21 @@ class Awaiting(unittest.TestCase):
             await work()
             return "late" if (await asyncio.gather(holds, return_exceptions=True))[0] else 7
 
-        for code in approval, race, condition:
+        for code in race, condition:
             with self.subTest(code.__name__), self.assertLogs("edri") as logs:
                 self.assertEqual(self.outcome(code, OK), "return late")
                 self.assertRegex(logs.output[0], "create_task|flow.pending")
+
+    def test_a_false_timeout_pauses_the_run(self):
+        async def gathered():
+            approved = flow.receive("ok", timeout=6)
+            await work()
+            await asyncio.gather(approved, return_exceptions=True)
+
+        for code in approval, gathered:
+            *_, last = self.start(code).turn(signals=[OK], news=[{"seq": 1}, {"seq": 2}])
+            self.assertRegex(last["message"], "came in time.*create_task")
+        self.assertEqual(self.outcome(approval, OK, replay=True), "return late")
 
     def test_a_task_waits_in_the_background(self):
         async def code():
@@ -104,22 +115,55 @@ class Awaiting(unittest.TestCase):
         self.assertEqual(brief(self.commands)[-1], "work [1, 2]")
         self.assertIn("deepcopy", logs.output[0])
 
-    def test_mistakes_cause_warnings(self):
-        async def code():
-            flow.sleep(flow.now().timestamp())
-            flow.receive("ok")
-            flow.receive("ok").done()
-            flow.ContinueAsNew(1)
-            subprocess.run(["true"], check=True)  # noqa: ASYNC221
-            threading.Thread().start()
+    def test_a_mistake_pauses_a_run_but_not_its_replay(self):
+        def query():
             with closing(sqlite3.connect(":memory:")) as database:
                 database.execute("select 1")
-            return work() and f"{work()}"
+
+        def discards_a_timer():
+            flow.sleep(1)
+
+        def discards_a_wait():
+            flow.receive("ok")
+
+        def forgets_to_raise():
+            flow.ContinueAsNew(1)
+
+        mistakes = [
+            (discards_a_timer, "flow.sleep does not wait"),
+            (discards_a_wait, "flow.receive does not wait"),
+            (forgets_to_raise, "without raise"),
+            (lambda: 1 if work() else 0, "step work returns a future, which is always true"),
+            (lambda: not flow.child("other"), "always true"),
+            (lambda: f"{work()}", "string"),
+            (lambda: flow.sleep(flow.now().timestamp()), "decades"),
+            (lambda: asyncio.get_running_loop().call_later(flow.now().timestamp(), print), "decades"),
+            (lambda: subprocess.run(["true"], check=True), "process"),
+            (lambda: threading.Thread().start(), "thread"),
+            (query, "SQLite"),
+        ]
+        for mistake, message in mistakes:
+
+            async def code(_, mistake=mistake):
+                mistake()
+
+            with self.subTest(message):
+                self.start(code)
+                self.assertRegex(self.commands[-1].get("message", ""), r"test_awaiting\.py:\d+: .*" + message)
+                self.start(code, replay=True)
+                self.assertEqual(self.commands[-1]["op"], "return")
+
+    def test_a_doubtful_use_of_a_future_only_warns(self):
+        async def code():
+            flow.receive("ok").done()
+            call = work()
+            with flow.unchecked():
+                threading.Thread().start()
+            return call and f"{call}"
 
         with self.assertLogs("edri") as logs:
             self.start(code)
-        expected = "flow.sleep does not.*decades.*flow.receive.*done.*raise.*process.*thread.*SQLite.*always true.*string"
-        self.assertRegex(" ".join(logs.output), expected)
+        self.assertRegex(" ".join(logs.output), "done.*always true.*string")
         self.assertEqual(self.commands[-1]["op"], "return")
 
     def test_correct_code_causes_no_warning(self):

@@ -2,6 +2,7 @@
 
 import asyncio
 import unittest
+from contextlib import nullcontext
 
 import edri
 from edri import flow
@@ -66,3 +67,19 @@ class CanceledLoop(unittest.TestCase):
             player.turn(start=player.begin(rules=CURRENT_RULES))
             player.cancel()
             self.assertEqual(brief(player.news(1, error=error)), commands)
+
+    def test_a_canceled_run_does_not_start_a_step_and_complete(self) -> None:
+        app = edri.App()
+        book = app.step("book")(lambda line: None)
+
+        async def code(protects: bool) -> None:
+            await book("first")
+            with flow.without_cancel() if protects else nullcontext():
+                book("charge")
+
+        player = Player(code, app=app)
+        self.addCleanup(player.close)
+        for protects, replay, last in (False, False, "crash"), (False, True, "grace"), (True, False, "grace"):
+            player.turn(start=player.begin(protects, rules=CURRENT_RULES))
+            player.cancel()
+            self.assertEqual(player.turn(news=[{"seq": 1}], replay=replay)[-1]["op"], last)

@@ -291,14 +291,13 @@ class Waits(Case):
         self.expect(commands, "answer None", "continue 3")
         self.assertEqual(commands[-1]["version"], 2)
 
-    def test_a_validator_that_returns_false_causes_a_warning(self):
+    def test_a_validator_that_returns_false_rejects_the_update(self):
         async def code():
             flow.on_update("withdraw", lambda n: n, validate=lambda n: n <= 10)
 
         self.play(code).start()
-        with self.assertLogs("edri") as logs:
-            self.assertNotIn("error", self.player.look("update", "withdraw", 50))
-        self.assertIn("returns False", logs.output[0])
+        self.assertNotIn("error", self.player.look("update", "withdraw", 5))
+        self.assertEqual(self.player.look("update", "withdraw", 50)["error"]["type"], "edri.invalid")
 
     def test_looks_change_nothing(self):
         def refuse(n):

@@ -3,10 +3,11 @@
 import asyncio
 import sys
 import unittest
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import edri
 from edri import testing
+from playing import Player
 
 app = edri.App()
 
@@ -73,10 +74,23 @@ class Mistakes(unittest.TestCase):
             details="^sold out: .*without its details.*total",
         )
 
-    def test_a_retry_policy_that_drops_limits_causes_warnings(self):
-        @edri.App().step(retry=edri.RetryPolicy(attempts=5, non_retryable=["Declined"]))
+    def test_a_call_keeps_the_options_that_it_does_not_name(self):
+        @edri.App().step(timeout=9, priority=1, retry=edri.RetryPolicy(attempts=5, max=60, non_retryable=["Declined"]))
         def pay() -> None: ...
 
-        with self.assertLogs("edri") as logs:
-            pay.with_(retry=edri.RetryPolicy(initial=20))
-        self.assertRegex(" ".join(logs.output), "its attempts .* its non_retryable ")
+        def retry(policy):
+            options = pay.with_(retry=policy)._options["retry"]
+            return [options.get(name) for name in ("attempts", "initialMs", "maxMs", "nonRetryable")]
+
+        self.assertEqual(retry(edri.RetryPolicy(initial=20)), [5, 20_000, 60_000, ["Declined"]])
+        self.assertEqual(retry(edri.RetryPolicy(None, non_retryable=())), [None, 1000, 60_000, []])
+        self.assertEqual(retry(replace(edri.RetryPolicy(max=None), initial=2)), [5, 2000, None, ["Declined"]])
+        self.assertEqual(pay.with_(timeout=None, retry=None, heartbeat=1)._options, {"priority": 1, "heartbeatMs": 1000})
+
+    def test_a_call_must_say_whether_its_step_still_runs_at_most_once(self):
+        once = edri.App().step("once", retry=edri.RetryPolicy(attempts=1))(lambda: None)
+        player = Player(lambda: once.with_(retry=edri.RetryPolicy(initial=20))().get())
+        self.addCleanup(player.close)
+        self.assertIn("at most once", player.start()[-1]["message"])
+        self.assertNotIn("attempts", player.start(replay=True)[-1]["retry"])
+        self.assertEqual(once.with_(retry=edri.RetryPolicy(attempts=3))._options["retry"]["attempts"], 3)

@@ -17,6 +17,7 @@ from unittest.mock import ANY, MagicMock
 
 import edri
 from edri import flow
+from edri._internal.operations.failures import decode_problem
 from edri._internal.operations.idempotency import digest
 from edri.testing import Cluster
 from playing import Player, cluster_with_rules
@@ -161,12 +162,10 @@ class Options(unittest.TestCase):
         commands = player.turn(start=player.begin(rules=7), replay=True, marks={"edri.values": 2})
         self.assertEqual(commands, [{"op": "event", "name": "paid"}])
 
-    def test_a_problem_converts_its_fields_or_warns(self):
+    def test_a_problem_converts_its_fields_or_refuses_them(self):
         self.assertEqual(edri.Problem("404", 4711, ID).args, (404, "4711", str(ID), "about:blank"))
-        with self.assertLogs("edri") as logs:
-            self.assertEqual(edri.Problem("gone", "x", None).status, "gone")
-        [warning] = logs.output
-        self.assertRegex(warning, r"test_options\.py:\d+: status of Problem is 'gone': pass an int")
+        self.assertRaisesRegex(TypeError, "status of Problem is 'gone': pass an int", edri.Problem, "gone", "x", None)
+        self.assertEqual(decode_problem({"status": "gone", "detail": {"a": 1}}).args, (0, "", '{"a":1}', "about:blank"))
 
     def test_a_unit_test_may_build_effects_from_mocks(self):
         effect = edri.Append("s", edri.Event("a", 1, id="x", attributes={"subject": "b"}))

@@ -6,6 +6,7 @@ from typing import Optional, Union
 
 import edri
 from edri import flow
+from edri._internal.operations.idempotency import digest
 from playing import CURRENT_RULES, cluster_with_rules
 from pydantic import BaseModel, Field
 
@@ -66,3 +67,32 @@ class Unset(unittest.TestCase):
         unchanged = [["by_user", "tags"], "Rename", {"name": "a", "planId": None}]
         self.assertEqual(run_with(CURRENT_RULES), [[["name"], ["plan"], ["name"]], *unchanged])
         self.assertEqual(run_with(5), [[["name", "plan"]] * 3, *unchanged])
+
+    def test_models_keep_their_unset_fields_on_their_way_to_a_run(self):
+        app = edri.App()
+
+        @app.step()
+        def relay() -> None:
+            edri.attempt().commit(edri.Signal("r", "patch", Patch(name="from a step")))
+
+        @app.workflow()
+        async def code(patch: Patch):
+            def answer(patch: Patch):
+                return names(patch)
+
+            flow.on_update("patch", answer)
+            flow.on_query("patch", answer)
+            await relay()
+            return [names(patch)] + [names(await flow.receive("patch", Patch)) for _ in range(3)]
+
+        patch = Patch(name="a")
+        with cluster_with_rules(app, CURRENT_RULES) as cluster:
+            run = cluster.client.start(code, patch, id="r", signal=("patch", patch))
+            self.assertEqual(cluster.client.update(run, "patch", patch), ["name"])
+            self.assertEqual(cluster.client.query(run, "patch", patch), ["name"])
+            cluster.client.signal(run, "patch", patch)
+            self.assertEqual(cluster.result(run), [["name"]] * 4)
+
+    def test_models_have_all_fields_in_the_digest_of_an_idempotency_key(self):
+        digests = [digest([edri.Start("w", input)], "/s") for input in (Patch(name="a"), {"name": "a", "planId": None})]
+        self.assertEqual(*digests)

@@ -2,13 +2,18 @@
 
 import re
 from contextlib import contextmanager
+from datetime import datetime
 from pathlib import Path
 from unittest.mock import patch
+from zoneinfo import ZoneInfo
 
 import edri
 from edri import flow
 from edri._internal.host.link import _log
+from edri._internal.values.encode import to_json
 from on_node import LOSSY, Case, Declined, until, working
+
+ZONED = datetime(2026, 1, 2, tzinfo=ZoneInfo("Europe/Berlin"))
 
 
 class Warnings(Case):
@@ -46,33 +51,33 @@ class Warnings(Case):
             self.assertRaises(ValueError, quiet.put, self.name, LOSSY)
 
     def test_any_silence_applies_to_values_that_are_built_outside_a_worker(self):
-        with self.warns("malformed-problem"):
-            edri.Problem("gone", "x")
-        edri.App(silence=["malformed-problem"])
+        with self.warns("changed-value"):
+            to_json(ZONED)
+        edri.App(silence=["changed-value"])
         with self.warns():
-            edri.Problem("gone", "x")
+            to_json(ZONED)
 
     def test_an_app_silences_the_warnings_of_its_workflows_steps_and_handlers(self):
         def work(silence):
             app = edri.App(silence=silence)
-            step = app.step("warn")(lambda: edri.Problem("gone", "x") and None)
+            step = app.step("warn")(lambda: to_json(ZONED) and None)
 
             @app.workflow(self.name)
             async def code():
-                flow.sleep(100)
+                flow.receive("ok").done()
                 await step()
 
             @app.handler(self.name, stream=self.name)
             def handle(_):
-                yield edri.Put(self.name, 1)
-                return "ignored"
+                event = edri.Event("t", [])
+                return [edri.Append(self.name + "-out", event), edri.Append(self.name + "-out", event)]
 
             self.client.append(self.name, edri.Event("t"))
             with working(app):
                 self.client.wait(self.client.start(code), timeout=60)
                 self.client.wait_handled(self.name)
 
-        codes = "malformed-problem", "missing-await", "ignored-effects"
+        codes = "changed-value", "missing-await", "value-changed-later"
         with self.warns(*codes):
             work(())
         with self.warns():

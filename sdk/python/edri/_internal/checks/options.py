@@ -34,6 +34,8 @@ _CONDITIONS = {
 _SENDING = {"Start", "start", "request", "call", "open_tunnel", "execute", "prepare"}
 # An empty condition does not widen these calls. A reset needs one of its three points, and a step's key only groups.
 _NOT_WIDENED = {"reset", "preview_reset", "with_"}
+# A subscription tells these values of edri.ANY from an option that is left out.
+_REMOVALS: dict[str, Any] = {"filter": {}, "types": []}
 # Either option selects types, so one of them may be empty.
 _ALTERNATIVES = {"types": "type_prefix", "type_prefix": "types"}
 
@@ -76,7 +78,7 @@ class _Option:
         """Without a value, the call applies to more."""
         if self.narrows and selects:
             self.exact = None
-        self.unrestricted = {} if (call, name) == ("subscribe", "filter") else "" if kind == "str" else default
+        self.unrestricted = _REMOVALS[name] if call == "subscribe" and name in _REMOVALS else "" if kind == "str" else default
         """What ANY stands for. In a subscription, it also removes the stored condition."""
 
     def take(self, value: Any, others: dict[str, Any]) -> Any:

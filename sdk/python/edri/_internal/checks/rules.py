@@ -22,7 +22,6 @@ from ..values.corrections_stored import is_code_of_older_run
 from ..values.refusals import Unsendable, refuse
 from ..values.round_trip import find_secret
 from ..values.to_plain import is_model, to_plain
-from ..warnings.warn import warn_here
 
 Rule = Callable[[Any, str], Any]
 
@@ -57,12 +56,12 @@ def doubt(error: Refused) -> None:
         refuse(str(error))
 
 
-def tolerate(rule: Rule, value: Any, name: str) -> Any:
-    """Converts a value that may come from another program. If it cannot, it only warns."""
+def convert(rule: Rule, value: Any, name: str) -> Any:
+    """Converts a value or refuses it, and keeps None. A replay gets the value as it is."""
     try:
         return value if value is None else rule(value, name)
     except Refused as error:
-        warn_here("malformed-problem", str(error))
+        refuse(str(error))
         return value
 
 

@@ -16,8 +16,9 @@ from ..._transport import Tries
 from ..._values import Message, Result, Run, decode_time, nanoseconds
 from ..checks.options import checked
 from ..operations.run_names import encode_followed, encode_run
+from ..values.constraints import check_constraints
 from ..values.duration import Seconds, in_seconds
-from ..values.encode import from_json, to_json
+from ..values.encode import encode_message, from_json
 from ..values.from_plain import from_plain
 from ..warnings.warn import warn
 from .events import Base
@@ -158,7 +159,8 @@ class RunCalls(Base):
             outcome = await self._transport.call("Workflows/Wait", {**request, "wait": nanoseconds(wait)}, wait=wait)
             if outcome["status"] == "COMPLETED":
                 result = from_json(outcome.get("result", "null"))
-                return cast(Result, from_plain(result, getattr(run, "_result_type", Any)))
+                hint = getattr(run, "_result_type", Any)
+                return cast(Result, check_constraints(from_plain(result, hint), hint))
             if outcome["status"] != "RUNNING":
                 e = from_json(outcome.get("error", "{}"))
                 raise RunFailed(outcome["status"].lower(), e.get("type", ""), e.get("message", ""), e.get("details"))
@@ -174,7 +176,7 @@ class RunCalls(Base):
         follow: Pass `False` to ask exactly this run, even if a later run has continued or replaced it.
         """
         named = encode_followed(run) if follow else encode_run(run)
-        request = {**named, "name": name, "input": to_json(input)}
+        request = {**named, "name": name, "input": str(encode_message(input))}
         outcome = await self._transport.call("Workflows/Query", request, Tries(self._transport.timeout), _WAIT_SECONDS)
         return _answer(outcome, returns)
 
@@ -185,7 +187,7 @@ class RunCalls(Base):
 
         input: The argument of the update handler.
         """
-        request = {**encode_followed(run), "updateId": id or str(uuid.uuid4()), "name": name, "input": to_json(input)}
+        request = {**encode_followed(run), "updateId": id or str(uuid.uuid4()), "name": name, "input": str(encode_message(input))}
         tries = Tries(self._transport.timeout)
         tries.if_unanswered = f"run {request['id']} has not answered update {name} yet: its handler may be slow, or it has no worker"
         return _answer(await self._transport.ask("Workflows/Update", request, tries, _WAIT_SECONDS), returns)
@@ -225,7 +227,7 @@ def _answer(outcome: Message, returns: Any) -> Any:
     if "error" in outcome:
         e = from_json(outcome["error"])
         raise Failure(e.get("type", ""), e.get("message", ""), e.get("details"))
-    return from_plain(from_json(outcome.get("result", "null")), returns)
+    return check_constraints(from_plain(from_json(outcome.get("result", "null")), returns), returns)
 
 
 def _decode_run(message: Message) -> RunInfo:

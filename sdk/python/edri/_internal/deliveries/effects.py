@@ -21,7 +21,7 @@ from ..operations.idempotency import with_event
 from ..runtime.user_lines import is_in_runtime
 from ..values.duration import Seconds
 from ..values.encode import to_json
-from ..values.loss_warnings import fingerprint, warn_about
+from ..values.loss_warnings import warn_about
 from ..values.refusals import Unsendable, refusal_in, refusing
 from .effect_ids import Keys
 
@@ -79,36 +79,23 @@ class Effects:
         """Takes nothing, one effect or several. An App's handler may also return the data of its response."""
         if returned is None:
             return []
-        if self._takes_data and self._may_respond() and _is_data(returned):
-            returned = Respond(returned)
-        effects = [returned] if isinstance(returned, _EFFECTS) else returned or ()
-        if not isinstance(effects, Iterable):
-            raise Unsendable(f"the handler returned {returned!r:.80}: return effects, as in edri.Append(stream, event)")
-        if isinstance(effects, Generator):
-            effects = self._warn_of_return(effects)
-        elif isinstance(effects, (list, tuple)) and len(effects) > 1:
-            self._warn_of_shared_data(effects)
-        # Checks of streams come first and have no index, so a new check changes no id.
+        effects = self._with_returned(returned) if isinstance(returned, Generator) else self._as_effects(returned)
         checks: list[Message] = []
         others: list[Message] = []
         for effect in effects:  # a generator runs the handler's code here
-            with refusing():
-                if isinstance(effect, CheckStream):
-                    checks.append(encode_op(effect, self._source))
-                else:
-                    others.append(self._encode(len(others), effect))
+            self._add(effect, checks, others)
         return checks + others
 
     async def encode_yielded(self, generator: AsyncGenerator[Any, Any]) -> list[Message]:
-        """Encodes the effects when the handler has ended, because it may fill in their data after yielding them."""
-        yielded = [(effect, fingerprint(effect)) async for effect in generator]
-        if any(fingerprint(effect) != before for effect, before in yielded):
-            warn_about(
-                "value-changed-later",
-                self._source,
-                "an effect's data changed after yield, and its last value is stored: yield a copy of the data",
-            )
-        return self.encode(effect for effect, _ in yielded)
+        """Encodes each effect at its yield, so that later changes of its data do not reach it."""
+        checks: list[Message] = []
+        others: list[Message] = []
+        try:
+            async for effect in generator:
+                self._add(effect, checks, others)
+        finally:
+            await generator.aclose()
+        return checks + others
 
     def refuse(self, problem: Problem) -> list[Message]:
         """Answers a request with a problem. For any other event the problem is a failure."""
@@ -116,13 +103,29 @@ class Effects:
             raise problem
         return [self._respond(Respond(vars(problem), content_type=PROBLEM_TYPE))]
 
-    def _warn_of_return(self, generator: Generator[Any, None, Any]) -> Iterator[Any]:
-        if (yield from generator) is not None:
-            warn_about(
-                "ignored-effects",
-                self._source,
-                "a generator's return value is ignored: yield each effect, and edri.Respond(data) to answer",
-            )
+    def _as_effects(self, returned: Any) -> Iterable[Any]:
+        if self._takes_data and self._may_respond() and _is_data(returned):
+            returned = Respond(returned)
+        effects = [returned] if isinstance(returned, _EFFECTS) else returned or ()
+        if not isinstance(effects, Iterable):
+            raise Unsendable(f"the handler returned {returned!r:.80}: return effects, as in edri.Append(stream, event)")
+        if isinstance(effects, (list, tuple)) and len(effects) > 1:
+            self._warn_of_shared_data(effects)
+        return effects
+
+    def _with_returned(self, generator: Generator[Any, None, Any]) -> Iterator[Any]:
+        """A generator's return value counts as that of any other handler."""
+        returned = yield from generator
+        if returned is not None:
+            yield from self._as_effects(returned)
+
+    def _add(self, effect: Any, checks: list[Message], others: list[Message]) -> None:
+        """Checks of streams come first and have no index, so a new check changes no id."""
+        with refusing():
+            if isinstance(effect, CheckStream):
+                checks.append(encode_op(effect, self._source))
+            else:
+                others.append(self._encode(len(others), effect))
 
     def _warn_of_shared_data(self, effects: Iterable[Any]) -> None:
         first: dict[tuple[str, str, int], Append] = {}
@@ -214,22 +217,11 @@ def retry_delay(error: BaseException) -> str | None:
     return None
 
 
-def warn_of_handler_outcome(step: str, outcome: object) -> None:
-    """Warns if a step returns or raises something that has its meaning only in a handler."""
-    if isinstance(outcome, (list, tuple)):
-        outcome = next((item for item in outcome if type(item) in _EFFECTS), None)
-    if isinstance(outcome, _EFFECTS):
-        warn_about(
-            "ignored-effects",
-            "step " + step,
-            "the effects that a step returns are not committed: pass them to edri.attempt().commit",
-        )
-    elif isinstance(outcome, Problem):
-        warn_about(
-            "handler-error-in-step",
-            "step " + step,
-            f"{type(outcome).__name__} does not end a step's retries: raise edri.Failure with final=True",
-        )
+def has_effects(result: object) -> bool:
+    """Reports whether a value is an effect, or a list with one."""
+    if isinstance(result, (list, tuple)):
+        return any(type(item) in _EFFECTS for item in result)
+    return isinstance(result, _EFFECTS)
 
 
 @lru_cache(maxsize=256)

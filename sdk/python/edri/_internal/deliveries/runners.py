@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
-import decimal
 import inspect
 import threading
 from collections.abc import Callable
@@ -18,7 +17,6 @@ from ..._transport import logger
 from ..._values import Message
 from ..connection import traces
 from ..connection.io_asyncio import complete
-from ..values.loss_warnings import warn_about
 from ..warnings.scope import PROCESS, Scope, Within
 from .effects import Delivery, Effects
 from .middleware import Middleware, Work, await_within, call_within
@@ -70,19 +68,8 @@ class Code:
         return traces.carry_in_events(begun, span.trace, traces.trace_of(delivery.event.attributes))
 
     def begin_on_thread(self, delivery: Delivery) -> Any:
-        """Is like begin. A thread keeps its context variables, because a handler may set them up only once."""
-        before = contextvars.copy_context()
-        try:
-            return self.begin(delivery)
-        finally:
-            for variable, value in contextvars.copy_context().items():
-                if before.get(variable) is not value and not isinstance(value, decimal.Context):  # any arithmetic sets it
-                    with Within(self.scope):
-                        warn_about(
-                            "context-variable-kept",
-                            "handler " + self.subscription,
-                            f"later events will see the context variable {variable.name}: reset it if it belongs to one event",
-                        )
+        """Is like begin. Each event gets context variables of its own, as an attempt of a step does."""
+        return contextvars.Context().run(self.begin, delivery)
 
     def _begin(self, delivery: Delivery) -> Any:
         effects = Effects(self.subscription, delivery, self.returns_data)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar, get_args
 
 from ..._values import Recorded
 from ..checks.options import ANY, checked
@@ -13,12 +13,12 @@ from ..deliveries.effects import Delivery, Reject
 from ..deliveries.runners import is_async
 from ..operations.event_types import Types, is_event_class, type_name, type_names
 from ..tunnels.handler_end import HandlerTunnel
+from ..values.constraints import check_constraints
 from ..values.duration import Seconds, in_seconds
 from ..values.from_plain import converter, from_plain
-from ..values.loss_warnings import warn_about
 from ..values.type_hints import UNIONS, hints, signature, split
-from ..warnings.scope import Scope, Within
-from ..workflows.methods import needing_instance
+from ..warnings.scope import PROCESS, Scope, Within, current_scope
+from ..workflows.methods import refuse_unbound_method
 from ..workflows.run_events import RunEvent
 
 if TYPE_CHECKING:
@@ -55,6 +55,7 @@ class Settings(TypedDict, total=False):
 
 
 _SELECTING = {"types", "type_prefix", "stream", "stream_prefix", "filter", "where"}
+_SHARED = "the handler has several classes for the event type {}: use one class, with defaults for the newer fields"
 
 
 class Bound:
@@ -62,7 +63,7 @@ class Bound:
 
     def __init__(self, function: Callable[..., Any], second: type, by_class: bool) -> None:
         """second is the class of a further parameter without an annotation. by_class: the classes select the types."""
-        found = hints(function)
+        found = hints(function, of_events=True)
         self._function = function
         self._wanted: list[type | None] = []  # None stands for the data
         self._data: Any = Any
@@ -82,9 +83,13 @@ class Bound:
                 raise TypeError(f"the parameter {parameter.name} of {function!r} must be an edri.{second.__name__}")
         converter(self._data)  # refuses a class without a JSON form
         form, choices = split(self._data)
-        classes = [cls for cls in (choices if form in UNIONS else [self._data]) if is_event_class(cls)]
-        self.classes = {type_name(cls): cls for cls in classes}
-        self._shared_types = {type_name(cls) for cls in classes if cls not in self.classes.values()}
+        members = [get_args(m)[0] if hasattr(m, "__metadata__") else m for m in (choices if form in UNIONS else [self._data])]
+        classes = [cls for cls in members if is_event_class(cls)]
+        with Within(current_scope() if by_class else PROCESS):  # otherwise the classes' names need not be event types
+            self.classes = {type_name(cls): cls for cls in classes}
+            self._shared_types = {type_name(cls) for cls in classes if cls not in self.classes.values()}
+        if by_class and self._shared_types:
+            raise TypeError(_SHARED.format(min(self._shared_types)))
         self._typed_by_class = by_class and bool(self.classes)
         self.takes_run_events = RunEvent in self._wanted
 
@@ -98,14 +103,10 @@ class Bound:
         if self._typed_by_class and event.type not in self.classes:  # a newer program may have changed the filter
             raise LookupError(f"the handler has no class for the type {event.type}")
         if event.type in self._shared_types:
-            warn_about(
-                "shared-event-type",
-                "event type " + event.type,
-                f"a handler has several classes for it, but always gets {self.classes[event.type].__name__} "
-                "and loses other fields: use one class, with defaults for the newer fields",
-            )
+            raise Reject(_SHARED.format(event.type))
+        hint = self.classes.get(event.type, self._data)
         try:
-            return from_plain(event.data, self.classes.get(event.type, self._data))
+            return check_constraints(from_plain(event.data, hint), hint)
         except (TypeError, ValueError) as error:  # TypeError: the annotation of a field has no JSON form
             raise Reject(f"the data of {event.type} does not fit the handler: {error}") from None
 
@@ -162,7 +163,8 @@ class Handlers:
         self._check(subscription, settings)
 
         def declare(function: F) -> F:
-            with Within(self._scope), needing_instance(function, "handler"):
+            refuse_unbound_method(function, "handler")
+            with Within(self._scope):
                 call, selecting = _bind(function, Delivery, settings)
             count = processes or concurrency
             self._handlers[subscription] = Declared(
@@ -187,7 +189,8 @@ class Handlers:
         def declare(function: AsyncF) -> AsyncF:
             if not is_async(function):
                 raise TypeError(f"the handler of the tunnels of {subscription} must be an async def")
-            with Within(self._scope), needing_instance(function, "tunnel"):
+            refuse_unbound_method(function, "tunnel")
+            with Within(self._scope):
                 call, selecting = _bind(function, HandlerTunnel, settings)
             self._handlers[subscription] = Declared(subscription, selecting, call, True, 1, tunnels=tunnels)
             return function

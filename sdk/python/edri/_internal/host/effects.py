@@ -27,6 +27,7 @@ from ..._ops import (
 from ..._values import Message, as_event, decode_time, encode_data
 from ..operations.delayed import delay_for_cluster, encode_due
 from ..operations.run_names import encode_run
+from ..values.encode import encode_message
 
 
 def worker_effects(ops: Iterable[Op]) -> Message:
@@ -64,7 +65,7 @@ def worker_effects(ops: Iterable[Op]) -> Message:
         elif isinstance(op, Start):
             kind, effect = "start", _worker_start(op)
         elif isinstance(op, Signal):
-            kind, effect = "signal", {"id": _run_id(op, "a signal"), "name": op.name, "input": op.input}
+            kind, effect = "signal", {"id": _run_id(op, "a signal"), "name": op.name, "input": _input(op.input)}
         elif isinstance(op, (Cancel, Terminate)):
             end = "cancel" if isinstance(op, Cancel) else "terminate"
             kind, effect = "signal", {"id": _run_id(op, "a request to " + end), "end": end, "reason": op.reason}
@@ -72,6 +73,10 @@ def worker_effects(ops: Iterable[Op]) -> Message:
             raise TypeError(f"{op!r} cannot be committed here: use an operation, such as Append, Put, Start or Signal")
         effects.setdefault(kind, []).append({name: value for name, value in effect.items() if value is not None})
     return effects
+
+
+def _input(value: object) -> str | None:
+    return None if value is None else encode_message(value)
 
 
 def _run_id(op: Signal | Cancel | Terminate, what: str) -> object:
@@ -87,5 +92,5 @@ def _worker_start(op: Start) -> Message:
     if op != replace(plain, priority=op.priority, reuse="never" if once else plain.reuse):
         raise ValueError('here a start takes only input, id, attributes, priority, and conflict="use" with signal or reuse="never"')
     named = {"workflow": encode_start(op)["type"], "id": op.id or None, "priority": op.priority or None}
-    signal = op.signal and {"name": op.signal[0], "input": op.signal[1]}
+    signal = op.signal and {"name": op.signal[0], "input": _input(op.signal[1])}
     return {**named, "input": start_input(op), "attributes": op.attributes, "signal": signal, "once": once or None}

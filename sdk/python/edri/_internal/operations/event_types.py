@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import dataclasses
+import os
+import sys
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Literal, TypeVar, Union
 
 from ..checks.options import checked
 from ..values.json_schema import json_schema
-from ..values.loss_warnings import warn_about
+from ..values.refusals import refuse
 from ..values.to_plain import is_model
+from ..warnings.scope import PROCESS, current_scope
 
 C = TypeVar("C", bound=type)
 
@@ -65,15 +68,33 @@ def type_of(cls: type) -> EventType:
     if not is_event_class(cls):
         raise TypeError(f"{cls!r} is no event type: use edri.Event, a dataclass or a Pydantic model")
     generic = getattr(cls, "__pydantic_generic_metadata__", {}).get("origin")
-    if generic and _MARK not in vars(cls):  # subscriptions may select this name, so it must stay
-        warn_about(
-            "generic-event-type",
-            cls.__name__,
-            f"this class is a separate event type, which the handlers of {type_name(generic)} do not get: "
-            f"use {generic.__name__} without brackets, or a subclass with its own @edri.event",
+    if generic and _MARK not in vars(cls):
+        refuse(
+            f"{cls.__name__} is another event type than {generic.__name__}, whose handlers would not get it: use "
+            f'{generic.__name__} without brackets, or a subclass with @edri.event("{cls.__name__}") to keep this type'
         )
-    found: EventType = vars(cls).get(_MARK) or EventType(cls.__name__)  # a subclass is another type
+    if _MARK not in vars(cls):  # a subclass is another type
+        _claim_name(cls)
+    found: EventType = vars(cls).get(_MARK) or EventType(cls.__name__)
     return found
+
+
+def _claim_name(cls: type) -> None:
+    """Refuses the second class that a client or an App would give the same event type by accident."""
+    scope = current_scope()
+    first = cls if scope is PROCESS else scope.event_classes.setdefault(cls.__name__, cls)
+    if first is not cls and _definition_place(first) != _definition_place(cls):
+        refuse(
+            f"{first.__module__}.{first.__qualname__} and {cls.__module__}.{cls.__qualname__} would both be the event type "
+            f'{cls.__name__}: give one another type with @edri.event("NAME"), or mark one with '
+            f'@edri.event("{cls.__name__}") if they are the same event'
+        )
+
+
+def _definition_place(cls: type) -> tuple[str, str]:
+    """A program may import its main module a second time, or reload a module."""
+    file = getattr(sys.modules.get(cls.__module__), "__file__", None)
+    return os.path.abspath(file) if file else cls.__module__, cls.__qualname__
 
 
 def type_name(named: str | type) -> str:
@@ -85,12 +106,12 @@ def type_names(types: Types) -> list[str]:
     return [type_name(t) for t in ([types] if isinstance(types, (str, type)) else types)]
 
 
-def warn_of_renamed_pointers(cls: Any, pointers: Iterable[str]) -> None:
-    """Warns of a JSON pointer to a field that the event's model writes under an alias."""
-    for name, field in cls.model_fields.items() if is_model(cls) else ():
-        alias = field.serialization_alias or name
-        if alias != name and any(f"{pointer}/".startswith(f"/{name}/") for pointer in pointers):
-            warn_about("aliased-field", cls.__name__, f"its events have no field /{name}: match the alias /{alias}")
+def check_pointers(cls: Any, pointers: Iterable[str]) -> None:
+    """Refuses a JSON pointer to a field that the event's model writes under an alias."""
+    aliases = {name: field.serialization_alias or name for name, field in cls.model_fields.items()} if is_model(cls) else {}
+    for name, alias in aliases.items():
+        if name not in aliases.values() and any(f"{pointer}/".startswith(f"/{name}/") for pointer in pointers):
+            refuse(f"the events of {cls.__name__} have no field /{name}: match its alias /{alias}")
 
 
 def definition(cls: type) -> dict[str, Any]:

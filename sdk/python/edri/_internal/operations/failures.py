@@ -6,6 +6,7 @@ import asyncio
 
 from ..._errors import Failure, Problem
 from ..._values import Message
+from ..checks.rules import Refused, integer
 from ..values.encode import to_json
 
 MAX_VALUE_BYTES = 2 << 20
@@ -71,6 +72,18 @@ def leaves(error: BaseException) -> list[BaseException]:
     return [error]
 
 
+def is_temporary(problem: Problem) -> bool:
+    """Reports whether a retry may help. The host judges the answer to a workflow's request by the same statuses."""
+    return problem.status in (None, 0, 408, 425, 429) or problem.status >= 500
+
+
 def decode_problem(data: object) -> Problem:
+    """Takes any JSON, since another program has written it."""
     p = data if isinstance(data, dict) else {}
-    return Problem(p.get("status", 0), p.get("title", ""), p.get("detail", ""), p.get("type", "about:blank"))
+    texts = p.get("title"), p.get("detail"), p.get("type", "about:blank")
+    try:
+        status = integer(p.get("status", 0), "status")
+    except Refused:
+        status = 0
+    title, detail, kind = (text if isinstance(text, str) else "" if text is None else to_json(text) for text in texts)
+    return Problem(status, title, detail, kind)

@@ -12,6 +12,7 @@ from ..._ops import Append, AppendLater, Op, Start, encode_op
 from ..._values import Event, as_event, nanoseconds
 from ..checks.rules import Converted
 from ..values.encode import to_json
+from ..values.pydantic_unset import with_all_fields
 
 
 def with_event(op: Op, change: Callable[[Event], Event]) -> Op:
@@ -24,7 +25,7 @@ def digest(ops: Sequence[Op], source: str) -> str:
     sha = hashlib.sha256()
     for op in ops:
         op = with_event(op, lambda event: replace(event, id=event.id or "-"))
-        encoded = encode_op(replace(op, id=op.id or "-") if isinstance(op, Start) else op, source)
+        encoded = with_all_fields(encode_op, replace(op, id=op.id or "-") if isinstance(op, Start) else op, source)
         if isinstance(op, AppendLater) and op.at is None:
             encoded["appendLater"]["at"] = nanoseconds(op.delay)
             encoded["appendLater"].pop("delay", None)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import dis
 import inspect
+import re
 from collections import Counter
 from collections.abc import Iterator
 from functools import lru_cache
@@ -15,7 +16,14 @@ from typing import Any
 
 from .interpreter_stored import lines_before_bare_raises
 
-_CACHE = dis.opmap.get("CACHE")
+_PADDING = dis.opmap.get("CACHE"), dis.EXTENDED_ARG
+_USE_BY_NAME = {
+    "discarded": "POP_TOP",
+    "tested": r"TO_BOOL|UNARY_NOT|\w*JUMP\w*_IF_(TRUE|FALSE)\w*",
+    "formatted": "FORMAT_VALUE|FORMAT_SIMPLE",
+}
+_USES = [next((use for use, names in _USE_BY_NAME.items() if re.fullmatch(names, name)), "") for name in dis.opname]
+"""What each instruction does with the result of the call before it, by opcode."""
 _INSTRUCTION_BYTES = 2
 _ASSERTS = ("LOAD_ASSERTION_ERROR", "LOAD_COMMON_CONSTANT")
 _LEAVES = ("RETURN", "RAISE", "RERAISE", "POP_EXCEPT")
@@ -52,13 +60,14 @@ def mentions(function: object, words: tuple[str, ...]) -> bool:
     return any(isinstance(item, str) and item in words for item in items)
 
 
-def discards_result(frame: FrameType) -> bool:
-    """Reports whether a frame's current call is a statement by itself."""
-    bytecode = frame.f_code.co_code
-    for offset in range(frame.f_lasti + _INSTRUCTION_BYTES, len(bytecode), _INSTRUCTION_BYTES):
-        if bytecode[offset] != _CACHE:
-            return dis.opname[bytecode[offset]] == "POP_TOP"
-    return False
+def use_of_result(frame: FrameType) -> str:
+    """Returns "discarded", "tested" or "formatted" if that is all that a frame does with the result of its current call."""
+    bytecode, offset = frame.f_code.co_code, frame.f_lasti + _INSTRUCTION_BYTES
+    while offset < len(bytecode):
+        if bytecode[offset] not in _PADDING:
+            return _USES[bytecode[offset]]
+        offset += _INSTRUCTION_BYTES
+    return ""
 
 
 @lru_cache(maxsize=4096)

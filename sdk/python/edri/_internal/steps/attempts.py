@@ -15,22 +15,22 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from ..._errors import Failure
+from ..._errors import Failure, Problem
 from ..._ops import Append, AppendLater, CancelLater, CheckStream, Delete, Put, Signal, Start
 from ..._transport import logger
 from ..._values import Message
 from ..checks.options import checked
 from ..connection import traces
-from ..deliveries.effects import Reject, Retry, retry_delay, warn_of_handler_outcome
+from ..deliveries.effects import Reject, Retry, has_effects, retry_delay
 from ..deliveries.middleware import Middleware, Work, await_within, call_within
 from ..host.effects import worker_effects
 from ..host.parts import MAX_LINE_BYTES, Outbox, Part, Wire
-from ..operations.failures import describe, encode_failure
+from ..operations.failures import describe, encode_failure, is_temporary
 from ..runtime.user_lines import stack_of_error
 from ..values.corrections_stored import with_rules
 from ..values.encode import encode_as, to_json
 from ..values.encode_fast import write_scalar
-from ..values.pydantic_unset import inside_run
+from ..values.pydantic_unset import keeping_unset
 from ..values.refusals import Unsendable, refusal_in, refusing
 from ..warnings.scope import Scope, Within, set_scope
 from ..workflows.declared_errors import Classes, as_failure
@@ -182,12 +182,14 @@ class Attempt:
 
     def _succeed(self, value: Any) -> None:
         what = "result of step " + self._name
-        warn_of_handler_outcome(self._name, value)
         with self._lock:
             self._has_returned = True
+        if has_effects(value):
+            remedy = "pass them to edri.attempt().commit"
+            return self._refuse(f"step {self._name} returns effects, which nothing would commit: {remedy}", pause=True)
         try:
             hint = self._code.result_type if self._code else Any
-            text = write_scalar(value, hint) or with_rules(self._has_earlier_rules, inside_run, encode_as, value, hint, what)
+            text = write_scalar(value, hint) or with_rules(self._has_earlier_rules, keeping_unset, encode_as, value, hint, what)
             result = f'"value":{text}'.encode()
             effects = self._encode_effects() if self._effects else b""
         except Exception as error:  # noqa: BLE001
@@ -211,11 +213,11 @@ class Attempt:
             return self._fail(Failure("edri.too_large", f"step {self._name} returns {len(result)} bytes", final=True))
         self._finish(result)
 
-    def _refuse(self, message: str) -> None:
+    def _refuse(self, message: str, *, pause: bool = False) -> None:
         """The code would not compensate a step that has failed. So a step with signs of effects pauses its run."""
         error = to_json(encode_failure(Failure("edri.invalid", message, final=True)))
-        pause = to_json(self._gave_effect_id or bool(self._effects))
-        self._finish(f'"error":{error},"pause":{pause}'.encode())
+        pause = pause or self._gave_effect_id or bool(self._effects)
+        self._finish(f'"error":{error},"pause":{to_json(pause)}'.encode())
 
     def _fail(self, error: BaseException) -> None:
         try:
@@ -231,8 +233,14 @@ class Attempt:
     def _encode_error(self, error: BaseException) -> bytes:
         stack = describe(stack_of_error(error))
         if isinstance(error, self._raises):
-            error = as_failure(error, self._raises)
+            try:
+                error = as_failure(error, self._raises)
+            except Unsendable as lost:  # the workflow would take another path than its code means
+                error = Failure("edri.invalid", f"step {self._name} raises {type(error).__name__}, but {lost}", final=True)
+                return f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)},"pause":true'.encode()
         options = ',"cutOff":true' if self._is_cut_off and isinstance(error, asyncio.CancelledError) else ""
+        if isinstance(error, Problem) and not is_temporary(error):
+            error = Failure(type(error).__name__, describe(error), final=True)
         if isinstance(error, (Reject, Retry)):
             if (delay := retry_delay(error)) is not None:
                 options = f',"retryMs":{int(delay) / 1e6}'
@@ -245,7 +253,6 @@ class Attempt:
         if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
             level = logging.INFO if type(error).__name__ in self._non_retryable else logging.WARNING
             logger.log(level, "step %s of run %s: attempt %d raised", self._name, self.run, self.number, exc_info=error)
-            warn_of_handler_outcome(self._name, error)
         return f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}{options}'.encode()
 
     def _finish(self, result: bytes) -> None:
@@ -339,7 +346,7 @@ class Attempts(Part):
         step = self._steps.get(begun._name)
         arguments = self._wire.inputs.find(message["ref"]) if message.get("ref") else message.get("input") or {}
         begun._raises = step._origin.raises if step else ()
-        begun._scope = Scope(self._wire.scope.silence, is_older_run=not message.get("defaults"))
+        begun._scope = self._wire.scope.of_run(is_older_run=not message.get("defaults"))
         begun._non_retryable = step._options.get("retry", {}).get("nonRetryable", ()) if step else ()
         begun._sender = self._sender
         begun._code = step._code if step else None

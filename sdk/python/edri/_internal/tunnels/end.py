@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..._errors import Error
+from ..values.constraints import check_constraints
 from ..values.encode import from_json, to_json
 from ..values.from_plain import from_plain
 
@@ -34,7 +35,7 @@ class End:
 
     async def receive(self, cls: Any = Any) -> Any:
         """Returns the next message, as an instance of cls if that is given. Raises EOFError after the last."""
-        return from_plain(await self._next(), cls)
+        return check_constraints(from_plain(await self._next(), cls), cls)
 
     def __aiter__(self) -> AsyncIterator[Any]:
         return self

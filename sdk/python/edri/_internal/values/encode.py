@@ -14,18 +14,20 @@ from functools import partial
 from typing import Any
 
 from ..runtime.outside import outside_workflow
+from .constraints import check_sent
 from .corrections_stored import corrects, has_earlier_rules, replays_refusals, with_rules
 from .encode_fast import SCALARS, write_simple
 from .exact_json import ExactFloat, Written, from_json, write
 from .from_plain import from_plain
-from .loss_warnings import report, warn_about, warn_of_repeated_keys
+from .loss_warnings import check_repeated_keys, report, warn_about
+from .pydantic_unset import keeping_unset, with_all_fields
 from .refusals import Ambiguous, Unsendable
 from .round_trip import LOSES, Lenience, find_change, find_secret, find_uncompared, parts
 from .time_zones import describe_lost_zone, find_lost_zone, has_zone
 from .to_plain import is_model, to_plain
 from .type_hints import alternatives, name_of
 
-__all__ = ["ExactFloat", "encode_as", "encode_input", "encode_public", "from_json", "to_json"]
+__all__ = ["ExactFloat", "encode_as", "encode_input", "encode_message", "encode_public", "from_json", "to_json"]
 
 _MAX_PATH_PARTS = 20
 _TIME = re.compile(r":\d\d:\d\d")
@@ -98,8 +100,18 @@ def encode_input(workflow: Any, value: Any) -> Written:
     """Is for a run's input. The annotation is unknown if the workflow is given by its name."""
     code = getattr(workflow, "_code", None)
     if code is None or not code.signature.parameters:
-        return Written(to_json(value))
-    return encode_as(value, code.input_type, "input of workflow " + workflow.name)
+        return encode_message(value)
+    what = "input of workflow " + workflow.name
+    text = keeping_unset(encode_as, value, code.input_type, what)
+    if value is None:
+        code.check_missing_input(what)
+    check_sent(text, code.input_type, what)
+    return text
+
+
+def encode_message(value: Any) -> Written:
+    """Is for the input of a signal, a query or an update."""
+    return Written(keeping_unset(to_json, value))
 
 
 def _write_checked(value: Any) -> str:
@@ -113,7 +125,7 @@ def _write_other(value: Any) -> str:
     if has_zone(value):  # its reader may want only the instant, so it is no error
         warn_about("changed-value", "a value without an annotation", describe_lost_zone(value))
     if isinstance(value, Mapping):
-        warn_of_repeated_keys(value)
+        check_repeated_keys(value)
         return write(dict(value), _write_other)
     return write(to_plain(value))
 
@@ -155,7 +167,9 @@ def _public(hides_fields: bool = False, only_members: bool = False) -> Lenience:
     def find(value: Any, path: str) -> str:
         cls = type(value)
         if hasattr(cls, "__dataclass_fields__") or is_model(cls):
-            return "" if write_simple(value, cls) else _try_reading(value, write(value), cls, False, lenience, path)
+            if write_simple(value, cls):
+                return ""
+            return _try_reading(value, with_all_fields(write, value), cls, False, lenience, path)
         return next(filter(None, (find(item, f"{path}/{key}") for key, item in (parts(value) or {}).items())), "")
 
     lenience = Lenience(find, hides_fields, only_members)

@@ -10,7 +10,7 @@ from decimal import Decimal
 from typing import Any
 
 from .float_digits import remember
-from .loss_warnings import warn_of_repeated_keys
+from .loss_warnings import check_repeated_keys
 from .to_plain import to_plain
 
 _quote = json.encoder.encode_basestring
@@ -94,7 +94,7 @@ def _encode(value: Any, other: Callable[[Any], str] | None) -> str:
     parts = []
     if isinstance(value, dict):
         if kind is not dict:
-            warn_of_repeated_keys(value)
+            check_repeated_keys(value)
         for key, item in value.items():
             if not isinstance(key, str):
                 raise TypeError(f"the key {key!r} is not a str: JSON has no other keys, so convert it first")

@@ -16,12 +16,13 @@ from functools import cache, lru_cache
 from typing import Any, Literal
 from uuid import UUID
 
-from ..warnings.warn import warn
 from .corrections_stored import corrects
 from .exact_json import write
 from .float_digits import digits_of
+from .loss_warnings import has_schema
 from .pydantic_aliases import has_renamed_fields, rename_fields
-from .refusals import Mismatch
+from .refusals import Mismatch, refuse
+from .set_order import members_of
 from .to_plain import is_model, to_plain
 from .type_hints import (
     MAPPINGS,
@@ -127,14 +128,31 @@ def _iso(text: str) -> str:
 
 
 def _duration(seconds: Any) -> timedelta:
-    """Warns of an integer that, as nanoseconds, would be whole milliseconds or at least a second."""
-    if isinstance(seconds, int) and seconds != 0 and (seconds % 10**6 == 0 or abs(seconds) >= 10**9):
-        warn(
-            "changed-value",
-            "timedelta: the number is read as seconds, but looks like the nanoseconds of a Go time.Duration: send seconds",
-            once=True,
-        )
+    _refuse_nanoseconds(seconds)
     return timedelta(seconds=float(seconds))
+
+
+def _refuse_nanoseconds(number: Any) -> None:
+    """Refuses an integer that, as nanoseconds, would be whole milliseconds or at least a second. Python writes floats."""
+    if type(number) is int and number != 0 and (number % 10**6 == 0 or abs(number) >= 10**9):
+        refuse(
+            f"{number} would be read as seconds, but looks like the nanoseconds of a Go time.Duration: "
+            "send seconds, or annotate the value as int and convert it in your code"
+        )
+
+
+def _check_durations(plain: Any, value: Any) -> None:
+    """Pydantic also reads a number as seconds."""
+    if getattr(type(value), "__pydantic_root_model__", False):
+        value = value.root
+    if isinstance(value, timedelta):
+        _refuse_nanoseconds(plain)
+    elif isinstance(plain, list) and isinstance(value, (list, tuple)):
+        for pair in zip(plain, value):
+            _check_durations(*pair)
+    elif isinstance(plain, dict):
+        for name, member in members_of(plain, value).items():
+            _check_durations(plain[name], member)
 
 
 _NUMBERS = (int, float, Decimal)
@@ -179,7 +197,10 @@ def _model(cls: Any) -> Convert:
         if renames():
             renamed = rename_fields(value, cls)
             value = renamed if renamed != value and corrects() else value
-        return cls.model_validate_json(write(value))
+        model = cls.model_validate_json(write(value))
+        if has_schema(cls, "timedelta"):
+            _check_durations(value, model)
+        return model
 
     return convert
 

@@ -1,17 +1,17 @@
-"""Warns of data and checks that are lost between a sender and its reader."""
+"""Refuses or warns of data that is lost between a sender and its reader."""
 
 from __future__ import annotations
 
 from contextlib import suppress
 from functools import lru_cache
-from typing import Any, get_args
+from typing import Any
 
 from ..runtime.interpreter_bytecode import mentions
 from ..runtime.outside import outside_workflow
 from ..warnings.scope import current_scope
 from ..warnings.warn import warn
 from ..warnings.warning_codes import Code
-from .pydantic_unset import keeps_unset
+from .pydantic_unset import is_only_compared
 from .refusals import refuse
 
 _UNSET = (
@@ -42,25 +42,22 @@ def fingerprint(value: object) -> int:
     return 0
 
 
-def warn_of_iterables(cls: Any) -> None:
+def check_iterables(cls: Any) -> None:
     """Pydantic keeps an Iterable field as an iterator, and the SDK may dump a model several times."""
-    if _has_iterable(cls):
-        warn_about(
-            "changed-value",
-            cls.__name__,
-            "an Iterable field can be read only once, so it may arrive empty: annotate it as a list",
-        )
+    if has_schema(cls, "generator") and not is_only_compared():
+        report(cls.__name__, "an Iterable field can be read only once, so it may arrive empty: annotate it as a list")
 
 
-def warn_of_repeated_keys(mapping: Any) -> None:
+def check_repeated_keys(mapping: Any) -> None:
     """The form data of a web framework may have several values for a key, of which a reader gets only one."""
     cls = type(mapping)
     values_of = getattr(cls, "getlist", None) or getattr(cls, "getall", None)
-    if not values_of:
-        return
-    with suppress(Exception):  # another class's method of this name may take other arguments
-        if any(len(values_of(mapping, key)) > 1 for key in mapping):
-            warn_about("changed-value", cls.__name__, "only one value of a repeated key arrives: send a dict of lists")
+    repeats = False
+    if values_of:
+        with suppress(Exception):  # another class's method of this name may take other arguments
+            repeats = any(len(values_of(mapping, key)) > 1 for key in mapping)
+    if repeats and not is_only_compared():
+        report(cls.__name__, "only one value of a repeated key would arrive: send a dict of lists")
 
 
 def warn_of_partial_update(model: Any, dumped: Any) -> None:
@@ -71,34 +68,15 @@ def warn_of_partial_update(model: Any, dumped: Any) -> None:
         warn_about("unset-fields", type(model).__name__, _UNSET)
 
 
-def warn_of_reading_unset(function: Any, hint: Any) -> None:
-    """Warns if a function receives a model with this annotation, and asks which fields of a model are set."""
-    models = [part for part in _parts(hint) if hasattr(part, "model_validate_json")]
-    if keeps_unset():
-        models = [m for m in models if any(not f.is_required() and f.default is not None for f in m.model_fields.values())]
-    if models and mentions(function, ("exclude_unset", "model_fields_set")):
+def warn_of_reading_unset(function: Any, hints: list[Any], of_events: bool) -> None:
+    """Warns if a function asks which fields of a model are set, although an unset field may arrive as set."""
+    fields = [field for hint in hints if hasattr(hint, "model_validate_json") for field in hint.model_fields.values()]
+    arrives_set = any(not field.is_required() and (of_events or field.default is not None) for field in fields)
+    if arrives_set and mentions(function, ("exclude_unset", "model_fields_set")):
         warn_about("unset-fields", function.__qualname__, _UNSET)
 
 
-def warn_of_constraints(what: str, hint: Any) -> None:
-    """Warns of an annotation such as PositiveInt, whose constraint the SDK does not check."""
-    if any(_is_constraint(item) for part in _parts(hint) for item in getattr(part, "__metadata__", ())):
-        warn_about(
-            "unchecked-constraint",
-            what,
-            "the constraints of an annotation are checked only inside a Pydantic model: put the value into a model",
-        )
-
-
 @lru_cache(maxsize=1024)
-def _has_iterable(cls: Any) -> bool:
-    return "'type': 'generator'" in repr(getattr(cls, "__pydantic_core_schema__", None))
-
-
-def _parts(hint: Any) -> list[Any]:
-    return [hint, *(part for arg in get_args(hint) for part in _parts(arg))]
-
-
-def _is_constraint(item: Any) -> bool:
-    is_known = any(cls.__module__.partition(".")[0] in ("pydantic", "annotated_types") for cls in type(item).__mro__)
-    return is_known and bool(getattr(item, "metadata", True))  # a Field may have only a description
+def has_schema(cls: Any, kind: str) -> bool:
+    """Reports whether a Pydantic model has a part with this kind of core schema."""
+    return f"'type': '{kind}'" in repr(getattr(cls, "__pydantic_core_schema__", None))

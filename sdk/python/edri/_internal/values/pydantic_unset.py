@@ -1,7 +1,8 @@
 """Keeps the unset fields of Pydantic models unset, so that a partial update stays one.
 
-Only the inputs and results that a run writes are affected. Other JSON decides the digests of idempotency keys and the
-effect ids of starts, which must not change with an upgrade.
+That holds for the inputs of runs, steps, signals, queries and updates, and for results. Events and keys have all fields,
+because their content decides whether a write is a repeat. So does what workflow code signals or requests, because a
+replay compares it.
 """
 
 from __future__ import annotations
@@ -15,21 +16,33 @@ from .set_order import members_of
 
 T = TypeVar("T")
 
-_in_run = ContextVar("edri.in_run", default=False)
-keeps_unset = _in_run.get
+_keeps: ContextVar[bool | None] = ContextVar("edri.keeps_unset", default=None)
+keeps_unset = _keeps.get
+"""Returns True inside keeping_unset, False inside with_all_fields, and None elsewhere."""
 
 
-def inside_run(encode: Callable[..., T], *args: Any) -> T:
-    """Encodes an input or a result by the rules of the current run."""
-    return encode(*args) if current_scope().is_older_run else keeping_unset(True, encode, *args)
+def keeping_unset(encode: Callable[..., T], *args: Any) -> T:
+    """Encodes an input or a result. A run with older rules writes all fields."""
+    if current_scope().is_older_run or _keeps.get() is False:
+        return encode(*args)
+    return _within(True, encode, *args)
 
 
-def keeping_unset(keeps: bool, function: Callable[..., T], *args: Any) -> T:
-    token = _in_run.set(keeps)
+def with_all_fields(encode: Callable[..., T], *args: Any) -> T:
+    """Is for JSON that is only compared, and never sent."""
+    return _within(False, encode, *args)
+
+
+def is_only_compared() -> bool:
+    return _keeps.get() is False
+
+
+def _within(keeps: bool, encode: Callable[..., T], *args: Any) -> T:
+    token = _keeps.set(keeps)
     try:
-        return function(*args)
+        return encode(*args)
     finally:
-        _in_run.reset(token)
+        _keeps.reset(token)
 
 
 def without_unset(plain: Any, value: Any) -> Any:

@@ -15,7 +15,7 @@ from functools import lru_cache
 from typing import Any
 from uuid import UUID
 
-from .loss_warnings import warn_of_iterables, warn_of_partial_update, warn_of_repeated_keys
+from .loss_warnings import check_iterables, check_repeated_keys, warn_of_partial_update
 from .pydantic_unset import keeps_unset, without_unset
 from .set_order import order, sort_sets
 
@@ -33,7 +33,7 @@ def to_plain(value: Any, in_class: bool = False) -> Any:
     if isinstance(value, Enum):
         return to_plain(value.value, in_class)
     if isinstance(value, Mapping):
-        warn_of_repeated_keys(value)
+        check_repeated_keys(value)
         return {_key(key) if in_class else key: to_plain(item, in_class) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
         return [to_plain(item, in_class) for item in value]
@@ -49,10 +49,11 @@ def to_plain(value: Any, in_class: bool = False) -> Any:
 
 def dump_model(model: Any) -> Any:
     dumped = model.model_dump(mode="json", by_alias=True, round_trip=True)
-    warn_of_iterables(model.__class__)
+    check_iterables(model.__class__)
     if keeps_unset():
         return without_unset(dumped, model)
-    warn_of_partial_update(model, dumped)
+    if keeps_unset() is None:
+        warn_of_partial_update(model, dumped)
     return dumped
 
 

@@ -12,7 +12,7 @@ from collections import abc
 from typing import Annotated, Any, NamedTuple, TypeVar, Union, get_args, get_origin
 
 from .late_imports import class_hints
-from .loss_warnings import warn_of_constraints, warn_of_reading_unset
+from .loss_warnings import warn_of_reading_unset
 
 if sys.version_info >= (3, 14):
     import annotationlib
@@ -88,9 +88,6 @@ def _annotations(cls: Any) -> dict[str, Any]:
     try:
         names = {**getattr(sys.modules.get(cls.__module__), "__dict__", {}), cls.__name__: cls}
         found = class_hints(cls)
-        if not hasattr(cls, "__pydantic_validator__"):
-            for name, hint in found.items():
-                warn_of_constraints(f"field {name} of {cls.__qualname__}", hint)
         return {name: _evaluate(hint, names) for name, hint in found.items()}
     except (NameError, TypeError, ImportError) as error:
         raise TypeError(
@@ -121,8 +118,20 @@ def fields(cls: Any, args: tuple[Any, ...]) -> list[Field]:
     return [Field(name, hint, _is_required(cls, name, hint)) for name, hint in found.items()]
 
 
-def hints(function: Any) -> dict[str, Any]:
-    """Returns the annotations of a function's parameters, and of "return". An unknown name gives Any."""
+def is_constrained(hint: Any) -> bool:
+    """Recognizes an Annotated type with a constraint of Pydantic, such as PositiveInt."""
+    for item in getattr(hint, "__metadata__", ()):
+        is_known = any(cls.__module__.partition(".")[0] in ("pydantic", "annotated_types") for cls in type(item).__mro__)
+        if is_known and getattr(item, "metadata", True):  # a Field may have only a description
+            return True
+    return False
+
+
+def hints(function: Any, *, of_events: bool = False) -> dict[str, Any]:
+    """Returns the annotations of a function's parameters, and of "return". An unknown name gives Any.
+
+    of_events: the function is a handler.
+    """
     validates = hasattr(function, "raw_function")  # pydantic.validate_call wraps it
     function = inspect.unwrap(function)
     while isinstance(function, functools.partial):
@@ -139,10 +148,11 @@ def hints(function: Any) -> dict[str, Any]:
             found[name] = Any
             continue
         if name != "return":
-            warn_of_reading_unset(function, found[name])
+            warn_of_reading_unset(function, _parts(found[name]), of_events)
         if found[name] is not hint and not validates:
             whole = typing.get_type_hints(single, names, include_extras=True)[name]
-            warn_of_constraints(f"{name} of {function.__qualname__}", whole)
+            if any(map(is_constrained, _parts(whole))):
+                found[name] = whole
     return found
 
 
@@ -151,6 +161,10 @@ def signature(function: Any) -> inspect.Signature:
     if sys.version_info >= (3, 14):
         return inspect.signature(function, annotation_format=annotationlib.Format.FORWARDREF)
     return inspect.signature(function)
+
+
+def _parts(hint: Any) -> list[Any]:
+    return [hint, *(part for arg in get_args(hint) for part in _parts(arg))]
 
 
 def _written_annotations(function: Any) -> dict[str, Any]:

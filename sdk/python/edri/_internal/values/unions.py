@@ -9,9 +9,8 @@ from decimal import Decimal
 from typing import Any
 
 from ..runtime.outside import outside_workflow
-from ..warnings.scope import Scope, Within, current_scope
 from .corrections_stored import corrects, has_earlier_rules, replays_refusals
-from .pydantic_unset import keeping_unset
+from .pydantic_unset import with_all_fields
 from .refusals import Ambiguous, Mismatch
 from .to_plain import is_model, to_plain
 from .type_hints import MAPPINGS, fields, has_fields, name_of, split
@@ -113,9 +112,8 @@ def _nearest(value: Any, first: _Member, result: Any, others: list[_Member]) -> 
 
 
 def _written_in_full(result: Any) -> Any:
-    """A sender's trial must choose the same member as its reader. Nobody gets this JSON, so it needs no warning."""
-    with Within(Scope({"unset-fields", *current_scope().silence})):
-        return keeping_unset(False, to_plain, result, True)
+    """A sender's trial must choose the same member as its reader."""
+    return with_all_fields(to_plain, result, True)
 
 
 def _have_same_content(members: list[_Member], value: Any) -> bool:

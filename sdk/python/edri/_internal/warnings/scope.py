@@ -15,6 +15,14 @@ class Scope:
         """The codes of the warnings that are not logged."""
         self.is_older_run = is_older_run
         """The code works for a run with older rules. See docs/reference/compatibility/older-runs.md."""
+        self.event_classes: dict[str, type] = {}
+        """The classes whose own names are event types, by those names."""
+
+    def of_run(self, *, is_older_run: bool) -> Scope:
+        """Returns the scope of a run's code or step in this App."""
+        scope = Scope(self.silence, is_older_run=is_older_run)
+        scope.event_classes = self.event_classes
+        return scope
 
 
 PROCESS = Scope()

@@ -27,10 +27,7 @@ from ..runtime.interpreter_bytecode import place_of_function
 from ..runtime.user_lines import place_of_error, with_place
 from ..values.corrections_stored import MARK
 from ..values.encode import encode_input, encode_public, to_json
-from ..values.pydantic_unset import inside_run
-from ..warnings.scope import Scope
 from ..warnings.warn import warn_here
-from .advice import warn_if_discarded
 from .branches import Branches
 from .cleanup import CHANGE
 from .definitions import Step, Workflow, present
@@ -40,7 +37,15 @@ from .generators import CLOSES
 from .guard import guard_thread, unguard_thread
 from .large_inputs import LARGE_INPUTS
 from .loop import Loop
-from .settle import await_compensation, await_open_work, cancel_late_work, has_children_to_cancel, has_owed_work
+from .mistakes import check_raised
+from .settle import (
+    await_compensation,
+    await_open_work,
+    cancel_late_work,
+    has_children_to_cancel,
+    has_late_work,
+    has_owed_work,
+)
 from .sync_code import call_on_thread
 from .turns import Command, Dropped
 from .unfinished import FAILED, FUNCTION_FAILED, OWED, Unfinished
@@ -62,7 +67,7 @@ class ContinueAsNew(BaseException):
     def __init__(self, input: Any = None, *, version: int | None = None) -> None:
         super().__init__(input)
         if type(self) is ContinueAsNew:
-            warn_if_discarded("ContinueAsNew", "has no effect without raise", "missing-raise")
+            check_raised("ContinueAsNew")
         self.input, self.version = input, version
 
 
@@ -72,7 +77,7 @@ class Copy(Loop):
         self.number, self.workflow, self.start = number, workflow, start
         self.rules = start.get("rules", 0)
         self.is_older_run = not start.get("defaults")
-        self.scope = Scope(wire.scope.silence, is_older_run=self.is_older_run)
+        self.scope = wire.scope.of_run(is_older_run=self.is_older_run)
         self.inputs = wire.inputs
         self.records_inputs = bool(workflow._hello.get("recordInputs"))
         self.kept_inputs: dict[int, KeptInput] = {}
@@ -97,11 +102,14 @@ class Copy(Loop):
         # All tasks of the process are in one set, so their hashes must differ between runs.
         self.spawned = int(start.get("seed", 0)) % (1 << 30) << 16
         if start.get("trace"):
-            self.trace = place_of_function(inspect.unwrap(workflow.function)) or workflow.name
+            self.trace = self.place() or workflow.name
 
     @cached_property
     def random(self) -> random.Random:
         return random.Random(int(self.start.get("seed", 0)))
+
+    def place(self) -> str:
+        return place_of_function(inspect.unwrap(self.workflow.function))
 
     def is_replaying(self) -> bool:
         return self.dropped or (self.commands is not None and bool(self.turn.get("replay")))
@@ -256,6 +264,11 @@ class Copy(Loop):
         try:
             arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name)
             result = self.workflow._encode_result(await self.call(code.call, *arguments))
+            if self.has_cancel and has_late_work(self):
+                self.refuse(
+                    "the run is canceled, but its function calls a step or a child and returns without waiting: "
+                    "await the call, or make it inside flow.without_cancel() if it must run anyway"
+                )
             undoable = ',"undoable":true' if self.compensations else ""
             self._finish(f'{{"op":"return","value":{result}{undoable}}}')
         except BaseException as error:
@@ -264,7 +277,7 @@ class Copy(Loop):
             try:
                 if isinstance(first := leaves(error)[0], ContinueAsNew):
                     same = first.version in (None, self.workflow.version)
-                    value = inside_run(encode_input, self.workflow if same else "", first.input)
+                    value = encode_input(self.workflow if same else "", first.input)
                     fields = present(version=first.version, undoable=bool(self.compensations) or None)
                     self._finish({"op": "continue", "value": value, **fields}, ends_canceled=self.has_cancel)
                 elif self._is_failure(error):
@@ -351,10 +364,7 @@ class Copy(Loop):
             handler, validate = _handler(self.updates, kind, name)
             arguments = handler.arguments(value, what)
             if validate and validate.call(*arguments[: len(validate.signature.parameters)]) is False:
-                warn_here(
-                    "validator-returns-false",
-                    f"the validator of update {name} returns False, which accepts the update: raise to reject it",
-                )
+                raise Failure("edri.invalid", f"the validator of update {name} returned False", final=True)
         elif name in steps:
             steps[name]._result(value)
         return None
@@ -383,7 +393,7 @@ class Copy(Loop):
             text = "only the workflow's function can raise ContinueAsNew"
         stack = "".join(traceback.format_exception(type(error), error, error.__traceback__))
         signal = error.signal if isinstance(error, InvalidSignal) else ""
-        self.crash(with_place(place_of_error(error), text), stack, signal)
+        self.crash(with_place(place_of_error(error) or self.place(), text), stack, signal)
 
     def _answer(self, commands: list[bytes]) -> bytes:
         lines, joined = [], b",".join(commands)

@@ -18,7 +18,7 @@ from ..._values import Message
 from ..operations.failures import RECORDED, decode_failure, describe, encode_failure
 from ..values.encode import from_json, to_json
 from ..values.from_plain import from_plain, hints
-from ..values.loss_warnings import warn_about
+from ..values.refusals import Unsendable, refuse
 from ..warnings.warn import warn
 from .turns import TurnLoop
 
@@ -91,23 +91,21 @@ def checked_classes(raises: Sequence[type[Exception]]) -> Classes:
 
 
 def as_failure(error: BaseException, raises: Classes) -> Failure:
-    """Returns the final failure that records a declared exception."""
+    """Returns the final failure that records a declared exception. Raises Unsendable if it would arrive changed."""
     cls: Any = type(error)
     fields = {}
     for name, value in _fields(error):
         if _comes_back(value, _hints(cls).get(name, Any)):
             fields[name] = value
+        elif _has_default(cls, name, value):
+            raise Unsendable(f"its field {name} would arrive with the class's default: annotate the field, or {_REMEDY}")
         else:
             warn("error-field-lost", f"the workflow gets {cls.__name__} without its field {name}: annotate it, or {_REMEDY}")
     encoded = encode_failure(error)
     names = [base.__name__ for base in cls.__mro__[: cls.__mro__.index(Exception)]]
     arrives = _class_named(names, raises)
     if arrives not in (None, cls) and RECORDED not in vars(cls):
-        warn_about(
-            "error-class-lost",
-            cls.__qualname__,
-            f"the workflow gets {arrives.__qualname__}, because two classes share a name: {_REMEDY}",
-        )
+        raise Unsendable(f"the workflow would get {arrives.__qualname__}, because two classes share a name: {_REMEDY}")
     declared = {
         "classes": names,
         "args": list(error.args) if _comes_back(list(error.args), Any) else [describe(error)],
@@ -124,6 +122,12 @@ def _fields(error: BaseException) -> Iterator[tuple[str, Any]]:
         for name, member in vars(cls).items():  # slots, and such as errno
             if isinstance(member, MemberDescriptorType) and not name.startswith("__") and hasattr(error, name):
                 yield name, getattr(error, name)
+
+
+def _has_default(cls: type, name: str, value: Any) -> bool:
+    """Reports whether code would read another value without noticing. Reading any other lost field raises AttributeError."""
+    default = getattr(cls, name, value)
+    return default is not value and not hasattr(default, "__get__")
 
 
 def _comes_back(value: Any, hint: Any) -> bool:
@@ -155,11 +159,7 @@ def _rebuild(error: Message, declared: Message, raises: Classes) -> Exception:
     try:
         rebuilt: Exception = builtin.__new__(_with_failure(cls))
     except TypeError:
-        warn_about(
-            "error-class-lost",
-            cls.__qualname__,
-            f"the SDK cannot rebuild this exception, so the workflow cannot catch it by class: {_REMEDY}",
-        )
+        refuse(f"the SDK cannot rebuild {cls.__qualname__}, so the workflow cannot catch it by class: {_REMEDY}")
         raise
     vars(rebuilt).update(vars(failure), **{RECORDED: failure})
     object.__setattr__(rebuilt, "args", tuple(declared.get("args", ())))

@@ -12,20 +12,21 @@ from types import MethodType
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast, overload
 
 from ..._values import Message, nanoseconds
+from ..checks.named_fields import named_fields, noting_named_fields
 from ..checks.options import checked
 from ..values.corrections_stored import with_rules
 from ..values.duration import Seconds, in_seconds
 from ..values.encode import encode_as, encode_public, from_json, to_json
 from ..values.encode_fast import write_scalar
-from ..values.pydantic_unset import inside_run
-from ..values.refusals import Unsendable
-from ..warnings.warn import warn_here
+from ..values.pydantic_unset import keeping_unset
+from ..values.refusals import Unsendable, refuse
 from .declared_errors import Classes, Origin
 from .function import Function, decode
 from .futures import Future, Operation
 from .large_inputs import SMALL_INPUT_CHARACTERS, InputOwner, input_field
 from .loop import Loop, running_loop
-from .methods import Receiver, is_unbound_method, needing_instance
+from .methods import Receiver, is_unbound_method, refuse_unbound_method
+from .mistakes import check_work
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec
@@ -38,8 +39,21 @@ Out = TypeVar("Out")
 
 _encode_argument = functools.partial(encode_as, must_fit=False)
 
+# The fields of a RetryPolicy that have another name in the protocol.
+_RETRY_FIELDS = {"initial": "initialMs", "max": "maxMs", "non_retryable": "nonRetryable"}
+
+
+class _Kept:
+    def __repr__(self) -> str:
+        return "KEPT"
+
+
+_KEPT: Any = _Kept()
+"""The default of an option of with_: the step keeps its own value."""
+
 
 @checked
+@noting_named_fields
 @dataclass(frozen=True)
 class RetryPolicy:
     """Says when a step or a request is tried again."""
@@ -147,6 +161,10 @@ def encode_retry(retry: RetryPolicy | None) -> Message | None:
     )
 
 
+def _given(option: Any) -> Any:
+    return None if option is _KEPT else option
+
+
 def either_name(slot_timeout: Seconds | None, queue_timeout: Seconds | None) -> Seconds | None:
     if slot_timeout is not None and queue_timeout is not None:
         raise TypeError("slot_timeout and queue_timeout are the same option: give only slot_timeout")
@@ -214,6 +232,7 @@ class Step(_Generic[P, Out]):
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Future[Out]:
         """Starts the step, whether or not the code waits for it."""
+        check_work(self._origin.name)
         return self._prepare(args, kwargs)()
 
     def _prepare(self, args: tuple[Any, ...], kwargs: Message) -> Callable[[], Future[Out]]:
@@ -241,34 +260,58 @@ class Step(_Generic[P, Out]):
     def with_(
         self,
         *,
-        timeout: Seconds | None = None,
-        total_timeout: Seconds | None = None,
-        slot_timeout: Seconds | None = None,
-        queue_timeout: Seconds | None = None,
-        heartbeat: Seconds | None = None,
-        retry: RetryPolicy | None = None,
-        queue: Queue | None = None,
-        key: str = "",
-        priority: int | None = None,
-        record_input: bool | None = None,
+        timeout: Seconds | None = _KEPT,
+        total_timeout: Seconds | None = _KEPT,
+        slot_timeout: Seconds | None = _KEPT,
+        queue_timeout: Seconds | None = _KEPT,
+        heartbeat: Seconds | None = _KEPT,
+        retry: RetryPolicy | None = _KEPT,
+        queue: Queue | None = _KEPT,
+        key: str | None = _KEPT,
+        priority: int | None = _KEPT,
+        record_input: bool | None = _KEPT,
     ) -> Step[P, Out]:
-        """Returns the same step with these options replaced. key is its key in its queue. See App.step."""
+        """Returns the same step with these options changed. key is its key in its queue. See App.step.
+
+        The step keeps each option that you leave out, also inside its retry policy. None removes an option.
+        """
+        slot = either_name(_given(slot_timeout), _given(queue_timeout))
+        changes = {
+            "timeoutMs": timeout,
+            "totalMs": total_timeout,
+            "waitMs": queue_timeout if slot_timeout is _KEPT else slot_timeout,
+            "heartbeatMs": heartbeat,
+            "queue": queue,
+            "key": key,
+            "priority": priority,
+            "recordInput": record_input,
+        }
+        options = {name: value for name, value in self._options.items() if changes.get(name, _KEPT) is _KEPT}
+        options.update(step_options(_given(timeout), _given(total_timeout), slot, _given(heartbeat), None))
+        options.update(present(queue=encode_queue(_given(queue)), key=_given(key), priority=_given(priority)))
+        options.update(present(recordInput=_given(record_input)))
+        if retry is not _KEPT:
+            options["retry"] = self._changed_retry(retry)
         step = copy.copy(self)
-        options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
-        options.update(present(recordInput=record_input))
-        if retry:
-            self._warn_of_dropped_limits(options.get("retry", {}))
-        step._set_options({**self._options, **options, **present(queue=encode_queue(queue), key=key, priority=priority)})
+        step._set_options(present(**options))
         return step
 
-    def _warn_of_dropped_limits(self, retry: Message) -> None:
-        own = self._options.get("retry", {})
-        for field, option in (("attempts", "attempts"), ("nonRetryable", "non_retryable")):
-            if own.get(field) and not retry.get(field) and retry.get("attempts") != 1:
-                warn_here(
-                    "dropped-step-option",
-                    f"retry replaces the whole policy of step {self.name}, so its {option} no longer applies",
-                )
+    def _changed_retry(self, retry: RetryPolicy | None) -> Message | None:
+        own: Message | None = self._options.get("retry")
+        given = encode_retry(retry)
+        if not own:
+            return given
+        named = {_RETRY_FIELDS.get(name, name) for name in named_fields(retry)} if retry else set()
+        if own.get("attempts") == 1 and "attempts" not in named:
+            refuse(
+                f"step {self.name} runs at most once, and the retry of this call does not say whether that holds: "
+                "give its RetryPolicy attempts=1, a higher number, or attempts=None for no limit"
+            )
+            return given or own  # a history records whether its step has run at most once
+        if given is None:
+            return None
+        kept = {name: value for name, value in own.items() if name not in named}
+        return {**given, **kept}
 
     def _start_large(self, loop: Loop, text: str) -> Future[Out]:
         owner = cast(InputOwner, loop)
@@ -304,7 +347,7 @@ class Step(_Generic[P, Out]):
         for name, value in arguments.items():
             encoded = write_scalar(value, types[name])
             if not encoded:
-                encoded = inside_run(_encode_argument, value, types[name], f"argument {name} of step {self.name}")
+                encoded = keeping_unset(_encode_argument, value, types[name], f"argument {name} of step {self.name}")
             text += f',"{name}":{encoded}'
         return f"{{{text[1:]}}}"
 
@@ -343,11 +386,11 @@ class Workflow(Generic[In, Out]):
         self._hello.update(exactReplay=True, reportsUnfinished=True)
         if version < 1:
             raise ValueError(f"workflow {name}: versions count from 1")
-        with needing_instance(function, "workflow"):
-            try:
-                self._code.signature.bind(*[None][: len(self._code.signature.parameters)])
-            except TypeError:
-                raise TypeError(f"workflow {name} must take one input or none: use a dataclass for several") from None
+        refuse_unbound_method(function, "workflow")
+        try:
+            self._code.signature.bind(*[None][: len(self._code.signature.parameters)])
+        except TypeError:
+            raise TypeError(f"workflow {name} must take one input or none: use a dataclass for several") from None
 
     if TYPE_CHECKING:
 
@@ -360,7 +403,7 @@ class Workflow(Generic[In, Out]):
 
     def _encode_result(self, value: Any) -> str:
         hint = self._code.result_type
-        return write_scalar(value, hint) or inside_run(encode_public, value, hint, "result of workflow " + self.name)
+        return write_scalar(value, hint) or keeping_unset(encode_public, value, hint, "result of workflow " + self.name)
 
     @property
     def _definition(self) -> Message:

@@ -10,8 +10,10 @@ from typing import Any
 
 from ..._errors import Failure
 from ..runtime.interpreter_bytecode import is_async_def
+from ..values.constraints import check_constraints
 from ..values.from_plain import from_plain, hints
-from ..values.loss_warnings import fingerprint, warn_about, warn_of_constraints
+from ..values.loss_warnings import fingerprint
+from ..values.refusals import Unsendable, refuse
 from ..values.type_hints import signature, variadic
 from .replay_checks import report_undecoded
 
@@ -23,10 +25,10 @@ def decode(value: Any, annotation: Any, what: str) -> Any:
     """Raises a final Failure if the value does not have the type."""
     if annotation is Any or (type(value) is annotation and annotation in _SCALARS):
         return value
-    if hasattr(annotation, "__metadata__"):
-        warn_of_constraints(what, annotation)
     try:
-        return from_plain(value, annotation)
+        return check_constraints(from_plain(value, annotation), annotation, what)
+    except Unsendable as error:  # in workflow code, the run is paused already
+        raise Failure("edri.invalid", str(error), final=True) from None
     except ValueError as error:
         report_undecoded(f"{what}: {error}")
         raise Failure("edri.invalid", f"{what}: {error}", final=True) from None
@@ -88,13 +90,21 @@ class Function:
         if parameter is None:
             return []
         argument = decode(value, self.input_type, what)
-        if value is not None:
-            return [argument]
-        has_default = parameter.default is not parameter.empty and parameter.default is not None
-        if has_default and fingerprint(argument) != fingerprint(parameter.default):
-            warn_about(
-                "default-not-used",
-                what,
-                "a missing input counts as None, so the parameter's default is not used: pass the value, or default to None",
-            )
+        if value is None:
+            self.check_missing_input(what)
         return [argument]
+
+    def check_missing_input(self, what: str) -> None:
+        """Refuses to pass None in place of the parameter's default. JSON does not tell a missing input from None."""
+        parameter = self._input_parameter
+        if parameter is None or parameter.default is parameter.empty or parameter.default is None:
+            return
+        try:
+            argument = from_plain(None, self.input_type)
+        except (TypeError, ValueError):  # decoding reports it
+            return
+        if fingerprint(argument) != fingerprint(parameter.default):
+            refuse(
+                f"{what} is missing or None, so {parameter.name} would be None and not its default: "
+                "pass a value, or make None the default and choose the value inside the function"
+            )

@@ -25,9 +25,9 @@ from ..runtime.interpreter import (
     module_of,
 )
 from ..values.duration import Seconds, in_seconds
-from .advice import warn_of_missing_await
 from .cleanup import CHANGE, GRACE_MS
 from .declared_errors import UNNAMED, Origin
+from .mistakes import warn_of_missing_await
 from .ready_waits import Watches
 from .sync_code import block_on
 from .turns import Command, TurnLoop

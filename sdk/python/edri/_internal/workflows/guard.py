@@ -1,4 +1,4 @@
-"""Notices when workflow code reads the clock, uses randomness, sleeps or connects.
+"""Notices when workflow code reads the clock, uses randomness, sleeps, connects or has another side effect.
 
 A profile function sees each call of a built-in function, however the code has imported it. It is set only on the
 threads of workflows. So nothing is patched, and steps and other code stay as they are.
@@ -21,7 +21,6 @@ from typing import Any
 from ..._location import PACKAGE
 from ..runtime.interpreter import caller_of, collector, is_call_of, locals_of, module_of
 from ..runtime.user_lines import is_in_debugger, is_in_library, is_in_observer, place_of_frame, with_place
-from ..warnings.warn import warn_here
 from .interrupt import raise_if_stuck, stuck
 from .loop import Loop
 from .sync_code import call_on_thread
@@ -41,7 +40,7 @@ _FUNCTIONS = {
     ("_socket", "getaddrinfo"): _NETWORK,
 }
 _METHODS = {"now", "utcnow", "today", "random", "getrandbits", "seed", "connect", "connect_ex"}
-# These calls only cause a warning, because a repetition may be harmless.
+# These calls pause only a run that makes progress, because recorded histories depend on them.
 _EFFECTS = {
     **{("posix", name): "starts a process" for name in ("system", "fork", "posix_spawn", "posix_spawnp")},
     ("_posixsubprocess", "fork_exec"): "starts a process",
@@ -81,7 +80,7 @@ def _check(frame: FrameType, function: Any) -> None:
     loop = _get_running_loop()
     if not isinstance(loop, Loop) or not loop.is_playing() or unchecked.get() or collector.runs:
         return
-    _warn_of_effect(frame, function)
+    _check_effect(loop, frame, function)
     violation = _violation(frame, function)
     if violation and not is_in_observer(frame) and not is_in_debugger(frame):
         message = with_place(place_of_frame(frame), f"the workflow calls {function.__name__}(). That {violation}")
@@ -93,13 +92,13 @@ def _check(frame: FrameType, function: Any) -> None:
         raise Dropped
 
 
-def _warn_of_effect(frame: FrameType, function: Any) -> None:
+def _check_effect(loop: Loop, frame: FrameType, function: Any) -> None:
     module = getattr(function, "__module__", None) or type(getattr(function, "__self__", None)).__module__
     effect = _EFFECTS.get((module, function.__name__))
     if not effect or is_call_of(caller_of(frame), call_on_thread):
         return
     if not is_in_observer(frame) and not is_in_debugger(frame):
-        warn_here("side-effect-in-workflow", f"workflow code {effect}, and does so again in each replay: use a step")
+        loop.refuse(f"the workflow {effect}, and would do so in each replay: use a step, or flow.unchecked() if that is harmless")
 
 
 def _violation(frame: FrameType, function: Any) -> str | None:

@@ -68,7 +68,7 @@ class _Timer(_Handle):
 
     def settle(self, news: Message) -> None:
         if "error" not in news:
-            if self.callback and self.args and isinstance(self.args[0], Watch) and self.args[0]._collects:
+            if self.callback and self.args and isinstance(self.args[0], Watch):
                 self.args[0]._timer_fired(self)
             self.loop.timing_out = is_timeout(self.callback)
             self.loop.timeout_depth = self.depth
@@ -162,6 +162,7 @@ class Loop(TaskLoop):
         elif args and isinstance(args[0], Future):
             args[0]._limit_ms = round(delay, 5) * 1000
         if delay != math.inf:
+            self.check_duration(delay * 1000)
             # Whole milliseconds: call_at gets a sum of floats, which has lost finer digits.
             timer.seq = self.begin({"op": "timer", "ms": max(0, round(round(delay, 5) * 1000))}, timer.settle)
         return timer

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from typing import Any
 
 from ..values.type_hints import signature
-from ..warnings.warn import warn
 from .turns import TurnLoop
 
 
@@ -21,21 +19,13 @@ def is_unbound_method(function: Callable[..., Any]) -> bool:
     return is_in_class and next(iter(signature(function).parameters), "") in ("self", "cls")
 
 
-@contextmanager
-def needing_instance(function: Callable[..., Any], decorator: str) -> Iterator[None]:
-    """Surrounds the declaration of a function that edri calls by itself. A method that ignores self may work."""
-    if not is_unbound_method(function):
-        yield
-        return
-    advice = (
-        f"{function.__qualname__} is a method, and edri has no instance to call it on: "
-        f"remove the decorator, and write app.{decorator}(...)(instance.{function.__name__})"
-    )
-    try:
-        yield
-    except TypeError as error:
-        raise TypeError(advice) from error
-    warn("unbound-method", advice)
+def refuse_unbound_method(function: Callable[..., Any], decorator: str) -> None:
+    """Is for the declaration of a function that edri calls by itself."""
+    if is_unbound_method(function):
+        raise TypeError(
+            f"{function.__qualname__} is a method, and edri has no instance to call it on: "
+            f"remove the decorator, and write app.{decorator}(...)(instance.{function.__name__})"
+        )
 
 
 class Receiver:

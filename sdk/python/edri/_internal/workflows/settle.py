@@ -26,6 +26,14 @@ def has_children_to_cancel(loop: Loop) -> bool:
     return any(map(_is_awaited_and_terminated, _open_work(loop))) and _adopts_endings(loop)
 
 
+def has_late_work(loop: Loop) -> bool:
+    """Reports whether the code has called a step or a child after the run's cancel had arrived, and has not awaited it."""
+    return any(
+        work._ahead_of_cancel and work._reports and work._on_close in ("", "default") and not work._awaited and not work._asked
+        for work in _open_work(loop)
+    )
+
+
 def cancel_late_work(loop: Loop) -> None:
     """Cancels the work that the code has called after the run's cancel had arrived, apart from cleanup."""
     for work in list(_open_work(loop)):

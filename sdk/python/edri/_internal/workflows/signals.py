@@ -8,13 +8,14 @@ from typing import Any, TypeVar, cast, overload
 from ..._errors import Failure
 from ..checks.options import checked
 from ..operations.failures import InvalidSignal
+from ..values.constraints import check_constraints
 from ..values.duration import Seconds, in_seconds
 from ..values.from_plain import from_plain
-from .advice import warn_if_discarded
 from .copy import Copy
 from .function import decode
 from .futures import Future
 from .loop import running_loop
+from .mistakes import check_wait
 from .waits import Watch
 
 T = TypeVar("T")
@@ -55,7 +56,7 @@ def receive_batch(
     quiet, within = in_seconds(quiet), in_seconds(within)
     if any(limit is not None and limit <= 0 for limit in (max, quiet, within)):
         raise ValueError("max, quiet and within of receive_batch must be above 0")
-    warn_if_discarded("flow.receive_batch")
+    check_wait("flow.receive_batch")
     return _BatchWait(cast(Copy, running_loop("flow.receive_batch")), name, cls, max, quiet, within)
 
 
@@ -124,7 +125,7 @@ class _BatchWait(Watch[list[Any]]):
         waiting = self._copy.mailbox[self._collects]
         while waiting and len(batch) < self._size:
             try:
-                batch.append(from_plain(waiting[0], self._cls))
+                batch.append(check_constraints(from_plain(waiting[0], self._cls), self._cls, "input of signal " + self._collects))
             except Exception:  # noqa: BLE001 (the next wait raises it, so that this batch is not lost)
                 break
             take_signal(self._copy, self._collects, Any)

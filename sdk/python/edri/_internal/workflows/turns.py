@@ -21,6 +21,7 @@ from ..runtime.user_lines import place_of_frame, with_place
 from ..values.encode import to_json
 
 _RULES_THAT_ADOPT = 5
+_FIVE_YEARS_MS = 5 * 365 * 86_400_000
 _MARK = b'{"op":"version","name":"edri.'
 
 Command = Union[Message, str]
@@ -63,6 +64,10 @@ class TurnLoop(_Base):
 
     def begin_turn(self, turn: Message) -> None:
         self.turn, self.commands, self._noted = turn, [], set()
+
+    def place(self) -> str:
+        """Returns the line of the workflow's function, which stands for faults that have no line of their own."""
+        return ""
 
     def is_playing(self) -> bool:
         return self.commands is not None and not self.ended and not self.dropped
@@ -115,7 +120,18 @@ class TurnLoop(_Base):
 
     def crash_here(self, message: str) -> None:
         """Pauses the run at the calling line. It is for a fault that a replay may not have, so no code may catch it."""
-        self.crash(with_place(place_of_frame(frame_at()), message), "".join(traceback.format_stack()))
+        self.crash(with_place(place_of_frame(frame_at()) or self.place(), message), "".join(traceback.format_stack()))
+
+    def refuse(self, message: str) -> None:
+        """Pauses the run at the calling line, and stops the code. A replay goes on, since a history may have the mistake."""
+        if self.is_playing() and not self.turn.get("replay"):
+            self.crash_here(message)
+            raise Dropped
+
+    def check_duration(self, ms: float) -> None:
+        """Pauses the run if a timer's duration is about the time since 1970."""
+        if abs(ms - self.turn["now"]) < _FIVE_YEARS_MS:
+            self.refuse("a timestamp is used as a duration, so the run would wait for decades: subtract flow.now().timestamp()")
 
     def begin(self, command: Command, settle: Callable[[Message], None]) -> int:
         self.do(command)

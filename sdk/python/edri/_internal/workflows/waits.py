@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Callable, Sequence
-from typing import Any, TypeVar
+from collections.abc import Callable, Generator, Sequence
+from typing import Any, TypeVar, cast
 
 from ..runtime.interpreter import frame_at, function_of
 from ..runtime.user_lines import is_in_runtime
@@ -26,6 +26,8 @@ class Watch(Future[T]):
 
     _collects = ""  # the name of the signals, in a wait for a batch
     _awaited = False
+    _last_in_time = 0
+    """If the wait has timed out unwatched while it had a signal: how many signals with its name had come by then."""
 
     def __init__(
         self, loop: TaskLoop, holds: Callable[[], object], take: Callable[[], T], timeout: Seconds | None, signal: str = ""
@@ -48,6 +50,21 @@ class Watch(Future[T]):
                     "done() ignores a signal or condition that no code awaits: use flow.pending or asyncio.create_task",
                 )
         return super().done()
+
+    def __await__(self) -> Generator[Any, None, T]:
+        if self._last_in_time:
+            self._refuse_false_timeout()
+        return super().__await__()
+
+    def result(self) -> T:
+        if self._last_in_time:
+            self._refuse_false_timeout()
+        return super().result()
+
+    def exception(self) -> BaseException | None:
+        if self._last_in_time:
+            self._refuse_false_timeout()
+        return super().exception()
 
     def add_done_callback(self, fn: Callable[[Any], object], /, *, context: Any = None) -> None:
         self._awaited = True
@@ -95,7 +112,9 @@ class Watch(Future[T]):
             self._time_out()
 
     def _timer_fired(self, timer: object) -> None:
-        """Lets a wait for a batch close the batch before later signals reach the mailbox."""
+        """Is called before later signals reach the mailbox."""
+        if timer is self._timer and not self._callbacks and self._has_signal():
+            self._last_in_time = cast(Any, self._loop).delivered[self._signal]
 
     def _time_out(self) -> None:
         if not self.done():
@@ -104,17 +123,19 @@ class Watch(Future[T]):
             self.set_exception(WaitTimeout(f"{what} within {self._timeout} s"))
 
     def _warn_if_unwatched(self) -> None:
-        if self._callbacks or not self._timer:
-            return
-        if self._has_signal():
-            warn_here(
-                "missing-await",
-                f"flow.receive times out although signal {self._signal} has arrived, because no code awaits it: {_REMEDY}",
-            )
-        elif not self._signal and not self._awaited:
+        if self._timer and not self._signal and not self._awaited:
             warn_here(
                 "missing-await",
                 f"flow.until times out even if its condition holds, because no code awaits it: {_REMEDY}",
+            )
+
+    def _refuse_false_timeout(self) -> None:
+        """Is called when the code reads a timeout. It may have given the wait up, or another wait may have the signal."""
+        copy: Any = self._loop
+        if len(copy.mailbox[self._signal]) > copy.delivered[self._signal] - self._last_in_time:
+            self._loop.refuse(
+                f"flow.receive has timed out although signal {self._signal} came in time, because no code awaited it: "
+                f"{_REMEDY}; to let this run go on, check flow.pending first, and receive the signal with a new call"
             )
 
     def _has_signal(self) -> bool:
