@@ -9,7 +9,6 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/nobucket"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 )
@@ -206,8 +205,8 @@ func (b *Bucket) PageReverse(ctx context.Context, prefix, before string, limit i
 }
 
 func (b *Bucket) page(ctx context.Context, prefix, after string, reverse bool, limit int, o KeyReadOptions) (page KeyPage, err error) {
-	if o.At != 0 && after == "" {
-		b.client.urgent.Warn(warnings.ListIgnoresAt, "a list of keys ignores At and returns the current values: use Get", "bucket", b.name)
+	if o.At != 0 {
+		return page, event.Errorf(event.CodeInvalid, "a list of keys has only the current values: leave out At, or read each key with Get")
 	}
 	request := &edriv1.ListKeysRequest{
 		Bucket: b.name, Prefix: prefix, After: after, Reverse: reverse, Limit: uint32(max(limit, 0)),

@@ -210,7 +210,11 @@ func (s KeyStep) String() string {
 	}
 	switch op := s.message.GetOp().(type) {
 	case *edriv1.KeyOp_Put:
-		return "put " + key(op.Put.Bucket, op.Put.Key, op.Put.Revision)
+		put := "put " + key(op.Put.Bucket, op.Put.Key, op.Put.Revision)
+		if ttl := op.Put.GetTtl(); ttl > 0 {
+			put += " with TTL " + event.FormatDays(time.Duration(ttl))
+		}
+		return put
 	case *edriv1.KeyOp_Delete:
 		return "delete " + key(op.Delete.Bucket, op.Delete.Key, op.Delete.Revision)
 	case *edriv1.KeyOp_Get:

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -9,7 +10,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
@@ -91,7 +91,7 @@ const purgesAtOnce = 16
 //
 // If a purge fails, PurgeStreams returns its error. Other streams may be purged already; call it again to continue.
 //
-// Streams that the caller may not read are skipped, with a warning to Config.Logger. PreviewPurges counts such streams.
+// Streams that the caller may not read are skipped, and the error is then denied. PreviewPurges counts such streams.
 func (c *Client) PurgeStreams(ctx context.Context, prefix string) (purged int, err error) {
 	if err := event.CheckStream("prefix of streams", prefix); err != nil {
 		return 0, err
@@ -108,24 +108,25 @@ func (c *Client) PurgeStreams(ctx context.Context, prefix string) (purged int, e
 			return purged, err
 		}
 		if !page.More || len(page.Streams) == 0 {
-			c.warnOfHidden(ctx, prefix)
-			return purged, nil
+			return purged, c.checkNoneHidden(ctx, prefix)
 		}
 		request.After = page.Streams[len(page.Streams)-1].Name
 	}
 }
 
-// warnOfHidden logs a warning if a purge by prefix has left events in streams that the caller may not list.
-func (c *Client) warnOfHidden(ctx context.Context, prefix string) {
+// checkNoneHidden fails if a purge by prefix has left events in streams that the caller may not list.
+func (c *Client) checkNoneHidden(ctx context.Context, prefix string) error {
 	left, err := c.PreviewPurges(ctx, prefix)
 	if err != nil {
-		c.urgent.Warn(warnings.IncompletePurge, "could not check whether a purge has left streams", "prefix", prefix, "error", err)
+		return fmt.Errorf("check whether the purge has left streams: %w", err)
 	}
 	for _, u := range left.Unreached {
 		if u.Kind == "hidden" {
-			c.urgent.Warn(warnings.IncompletePurge, "a purge has left streams that you may not read; purge each by its name", "prefix", prefix, "streams", u.Count)
+			return event.Errorf(event.CodeDenied, "the purge has left %s with the prefix %q that you may not read; purge each by its name",
+				event.FormatCount(int(u.Count), "stream"), prefix)
 		}
 	}
+	return nil
 }
 
 // purgeAll purges all events of the streams, and stops after an error.

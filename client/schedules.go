@@ -67,7 +67,7 @@ func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint6
 	}
 	keepUnknown(m, was.GetSpec())
 	completeSchedule(m)
-	request := &edriv1.UpdateSchedule{Name: name, Spec: m, Revision: revision}
+	request := &edriv1.UpdateSchedule{Name: name, Spec: m, Revision: revision, LimitCounts: edriv1.UpdateSchedule_LimitCounts(spec.LimitCounts)}
 	s, unsure, err := changeSchedule(ctx, c, schedulesUpdate, request)
 	if unsure && event.CodeOf(err) == event.CodeRevisionConflict {
 		there, failed := c.schedule(ctx, name, Linearizable)

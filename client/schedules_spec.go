@@ -59,6 +59,15 @@ func ParseCatchUp(s string) (CatchUp, error) {
 	return CatchUp(i), err
 }
 
+// LimitCounts says which fires a changed limit counts.
+type LimitCounts int
+
+// These are the meanings of a changed limit.
+const (
+	LimitInAll   LimitCounts = iota + 1 // the limit includes all fires so far
+	LimitFromNow                        // the limit counts the fires after the update
+)
+
 func nameOf(names []string, i int) string {
 	if i < 0 || i >= len(names) {
 		return "unknown"
@@ -96,8 +105,11 @@ type ScheduleSpec struct {
 	Jitter time.Duration
 	// Start and End are the earliest and the latest time to fire, both included; zero means no limit.
 	Start, End time.Time
-	// Limit is how many times the schedule may fire; 0 means no limit. A changed limit counts from the update.
-	Limit   uint64
+	// Limit is how many times the schedule may fire; 0 means no limit.
+	Limit uint64
+	// LimitCounts is required to change the Limit of a schedule that has fired. It is not stored.
+	LimitCounts LimitCounts
+
 	Overlap Overlap // applies if the previous request or run has not ended
 	CatchUp CatchUp // which missed times still fire
 	// CatchUpCap limits how many missed times still fire with the policy CatchUpAll: default 100, at most 1,000.
@@ -188,29 +200,16 @@ func (f Fired) Failed() bool {
 	return true
 }
 
-// checkSchedule warns of settings that probably make a schedule fire more or less often than intended, and returns
-// the error for a mistake. was is nil for a new schedule. The command line shows these warnings too, and uses their
-// attributes.
+// checkSchedule warns if a schedule will not fire, and returns the error for a mistake. was is nil for a new schedule.
 func (c *Client) checkSchedule(name string, s ScheduleSpec, was *edriv1.Schedule) error {
-	warn := func(w warnings.Warning, reason string, args ...any) {
-		c.urgent.Warn(w, "a schedule may fire more or less often than you mean", append([]any{"schedule", name, "reason", reason}, args...)...)
+	warn := func(reason string) {
+		c.urgent.Warn(warnings.ScheduleEnded, "a schedule does not fire", "schedule", name, "reason", reason)
 	}
-	skips := (s.Action.Request || s.Action.Start != nil) && s.Overlap != OverlapBufferAll && s.Overlap != OverlapAllow
-	if skips && s.CatchUp == CatchUpAll {
-		warn(warnings.CatchUpSkipped, warnings.CatchUpSkipped.Text)
-	}
-	if skips && s.Every != 0 && s.Jitter > s.Every {
-		warn(warnings.JitterSkipsFires, "Jitter is longer than Every, so fires overlap and some are skipped: use OverlapBufferAll")
-	}
-	switch oldLimit := was.GetSpec().GetLimit(); {
-	case s.Limit == 0:
-	case s.Limit != oldLimit && was.GetFired() > 0:
-		warn(warnings.ScheduleLimitRestarts, warnings.ScheduleLimitRestarts.Text, "limit", s.Limit, "fired", was.GetFired())
-	case s.Limit == oldLimit && was.GetLeft() == 0:
-		warn(warnings.ScheduleEnded, "the schedule has reached its Limit")
+	if s.Limit != 0 && s.Limit == was.GetSpec().GetLimit() && was.GetLeft() == 0 {
+		warn("the schedule has reached its Limit")
 	}
 	if !s.End.IsZero() && s.End.Before(time.Now()) {
-		warn(warnings.ScheduleEnded, "the schedule's End has passed")
+		warn("the schedule's End has passed")
 	}
 	if start := s.Action.Start; start != nil && start.Signal != nil {
 		return lossless.Refusal(start.Signal.Input)

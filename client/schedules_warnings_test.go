@@ -10,14 +10,10 @@ import (
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
-func TestSurprisingSchedulesAreLogged(t *testing.T) {
-	request := ScheduleAction{Request: true}
+func TestAScheduleThatDoesNotFireIsLogged(t *testing.T) {
 	was := &edriv1.Schedule{Fired: 2, Spec: &edriv1.ScheduleSpec{Limit: 2}}
 	for want, spec := range map[string]ScheduleSpec{
-		"":            {Action: request, CatchUp: CatchUpAll, Overlap: OverlapBufferAll},
-		"skips most":  {Action: request, CatchUp: CatchUpAll},
-		"Jitter":      {Action: request, Every: time.Second, Jitter: time.Minute},
-		"new limit":   {Limit: 3},
+		"":            {Limit: 3},
 		"has reached": {Limit: 2},
 		"has passed":  {End: time.Unix(1, 0)},
 	} {

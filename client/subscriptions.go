@@ -97,7 +97,8 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 // EnsureSubscription creates a subscription that begins at the given start point. If the subscription exists, it gets
 // this config and keeps its progress. Settings that this client does not know stay unchanged.
 //
-// The error code is "exists" if the existing subscription has a newer Version.
+// The error code is "exists" if the existing subscription has a newer Version. It is "invalid" if the config has the
+// same Version, but lacks a stored condition or a push's secret.
 func (c *Client) EnsureSubscription(ctx context.Context, s event.Subscription, start managers.Start) (SubscriptionInfo, error) {
 	info, _, err := c.ensureSubscription(ctx, s, start)
 	return info, err
@@ -140,9 +141,6 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 			c.advice.Warn(warnings.DoubtfulSubscription, "a subscription may select nothing", "subscription", s.Name, "reason", warning)
 		}
 	}
-	if where := was.GetConfig().GetWhere(); err == nil && where != "" && made.Where == "" {
-		c.urgent.Warn(warnings.SubscriptionChanged, "the program's definition removed the where condition of its subscription", "subscription", s.Name, "was", where)
-	}
 	if err != nil || was == nil || was.Config.GetVersion() != s.Version {
 		return err
 	}
@@ -164,6 +162,8 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 //   - The ordering key changes while events are pending.
 //   - Version is lower than before, and force is false. A lower Version lets members with the
 //     earlier definition join again.
+//
+// Without force or a higher Version, the error is invalid if the config lacks a stored condition or a push's secret.
 func (c *Client) UpdateSubscription(ctx context.Context, s event.Subscription, force bool) (SubscriptionInfo, error) {
 	config, _, err := c.replacingConfig(ctx, s)
 	if err != nil {

@@ -14,6 +14,7 @@ type createOp struct {
 type updateOp struct {
 	name, spec []byte
 	revision   uint64
+	limitInAll bool
 }
 
 // pauseOp is an edri.v1.PauseSchedule.
@@ -78,6 +79,8 @@ func decodeUpdate(b []byte) (o updateOp, err error) {
 			f.SetBytes(&o.spec)
 		case 3:
 			f.SetUint64(&o.revision)
+		case 4:
+			f.SetBool(&o.limitInAll) // the API leaves out FROM_NOW
 		default:
 			f.Unknown()
 		}

@@ -90,6 +90,10 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 	}
 	// Where its fires have been used up they stay so, until there are others.
 	s.ended = s.ended && s.spec.limit != 0 && s.spec.limit == spec.limit && s.left == 0
+	if o.limitInAll && spec.limit != 0 && spec.limit != s.spec.limit {
+		s.left -= min(s.left, s.Fired+s.buffered)
+		s.ended = s.left == 0
+	}
 	s.definition.spec, s.spec, s.actor = o.spec, spec, []byte(tx.Principal())
 	s.putDefinition(tx)
 	s.restart(tx)

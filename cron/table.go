@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -13,7 +14,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.CreateSchedule, "create_schedule", kept(decodeCreate), m.checkCreate, m.create).
 			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return m.defines(v, o.name, o.spec), nil }),
 		core.Op(ops.UpdateSchedule, "update_schedule", kept(decodeUpdate), m.checkUpdate, m.update).
-			NeedsIn(m.redefines),
+			SinceFor(levelOfUpdate).NeedsIn(m.redefines),
 		core.Op(ops.DeleteSchedule, "delete_schedule", kept(decodeName), checkName, m.delete).Spares().
 			Audits(func(name []byte) core.Act { return act("deleted", name) }).
 			Needs(func(name []byte) []core.Right { return on(core.Define, name) }),
@@ -45,6 +46,13 @@ func kept[T any](decode func([]byte) (T, error)) func([]byte) (T, error) {
 }
 
 func (m *Machine) checkUpdate(o updateOp) error { return m.checkNamed(o.name, o.spec) }
+
+func levelOfUpdate(o updateOp) uint32 {
+	if o.limitInAll {
+		return feature.LimitsInAll
+	}
+	return feature.First
+}
 
 func checkStop(o stopOp) error { return checkName(o.name) }
 

@@ -40,9 +40,22 @@ func readTime(text string, zone *time.Location) (time.Time, bool) {
 	return time.Time{}, false
 }
 
+// CheckUpperBound refuses a date without a time as the inclusive end of a range. It would leave out most of its day.
+func CheckUpperBound(text string) error {
+	if _, err := time.Parse(time.DateOnly, text); err != nil {
+		return nil
+	}
+	return Errorf(CodeInvalid, "%s can mean two times; write %[1]sT23:59:59.999999999 to include that day, or %[1]sT00:00 for its first moment", text)
+}
+
 // ParsePast is like ParseTime, but also accepts a duration before now, such as 90m or 1d.
 func ParsePast(text string, now time.Time) (time.Time, error) {
-	return parseRelative(text, now, time.UTC, -1, "how long ago")
+	return ParsePastIn(text, now, time.UTC)
+}
+
+// ParsePastIn is like ParsePast, but reads a time without an offset in the given zone.
+func ParsePastIn(text string, now time.Time, zone *time.Location) (time.Time, error) {
+	return parseRelative(text, now, zone, -1, "how long ago")
 }
 
 // ParseAhead is like ParseTime, but also accepts a duration after now, such as 90m or 1d.

@@ -142,6 +142,58 @@ func (ScheduleSpec_CatchUp) EnumDescriptor() ([]byte, []int) {
 	return file_edriv1_cron_proto_rawDescGZIP(), []int{0, 1}
 }
 
+type UpdateSchedule_LimitCounts int32
+
+const (
+	// A changed limit is refused if the schedule has fired.
+	UpdateSchedule_LIMIT_COUNTS_UNSPECIFIED UpdateSchedule_LimitCounts = 0
+	// The limit includes all fires so far. Needs feature level 8.
+	UpdateSchedule_IN_ALL UpdateSchedule_LimitCounts = 1
+	// The limit counts the fires after this update.
+	UpdateSchedule_FROM_NOW UpdateSchedule_LimitCounts = 2
+)
+
+// Enum value maps for UpdateSchedule_LimitCounts.
+var (
+	UpdateSchedule_LimitCounts_name = map[int32]string{
+		0: "LIMIT_COUNTS_UNSPECIFIED",
+		1: "IN_ALL",
+		2: "FROM_NOW",
+	}
+	UpdateSchedule_LimitCounts_value = map[string]int32{
+		"LIMIT_COUNTS_UNSPECIFIED": 0,
+		"IN_ALL":                   1,
+		"FROM_NOW":                 2,
+	}
+)
+
+func (x UpdateSchedule_LimitCounts) Enum() *UpdateSchedule_LimitCounts {
+	p := new(UpdateSchedule_LimitCounts)
+	*p = x
+	return p
+}
+
+func (x UpdateSchedule_LimitCounts) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (UpdateSchedule_LimitCounts) Descriptor() protoreflect.EnumDescriptor {
+	return file_edriv1_cron_proto_enumTypes[2].Descriptor()
+}
+
+func (UpdateSchedule_LimitCounts) Type() protoreflect.EnumType {
+	return &file_edriv1_cron_proto_enumTypes[2]
+}
+
+func (x UpdateSchedule_LimitCounts) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use UpdateSchedule_LimitCounts.Descriptor instead.
+func (UpdateSchedule_LimitCounts) EnumDescriptor() ([]byte, []int) {
+	return file_edriv1_cron_proto_rawDescGZIP(), []int{5, 0}
+}
+
 // ScheduleSpec says when a schedule fires and what it does then. What is 0 or empty is
 // the default. Of cron, every and at exactly one is given.
 type ScheduleSpec struct {
@@ -633,14 +685,15 @@ func (x *CreateSchedule) GetNote() string {
 }
 
 // UpdateSchedule replaces the spec. What was due by the old one fires by it; the new
-// one holds from now on. Incarnation, counters, pause and what has begun stay; another
-// limit counts anew.
+// one holds from now on. Incarnation, counters, pause and what has begun stay.
 type UpdateSchedule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Spec  *ScheduleSpec          `protobuf:"bytes,2,opt,name=spec,proto3" json:"spec,omitempty"`
 	// The revision that the schedule must have, else revision_conflict; 0: any.
-	Revision      uint64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
+	Revision uint64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
+	// What a changed limit means. It has no effect if the limit stays the same.
+	LimitCounts   UpdateSchedule_LimitCounts `protobuf:"varint,4,opt,name=limit_counts,json=limitCounts,proto3,enum=edri.v1.UpdateSchedule_LimitCounts" json:"limit_counts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -694,6 +747,13 @@ func (x *UpdateSchedule) GetRevision() uint64 {
 		return x.Revision
 	}
 	return 0
+}
+
+func (x *UpdateSchedule) GetLimitCounts() UpdateSchedule_LimitCounts {
+	if x != nil {
+		return x.LimitCounts
+	}
+	return UpdateSchedule_LIMIT_COUNTS_UNSPECIFIED
 }
 
 // DeleteSchedule ends a schedule. Requests that are open go on.
@@ -1385,11 +1445,17 @@ const file_edriv1_cron_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04spec\x18\x02 \x01(\v2\x15.edri.v1.ScheduleSpecR\x04spec\x12\x16\n" +
 	"\x06paused\x18\x03 \x01(\bR\x06paused\x12\x12\n" +
-	"\x04note\x18\x04 \x01(\tR\x04note\"k\n" +
+	"\x04note\x18\x04 \x01(\tR\x04note\"\xfa\x01\n" +
 	"\x0eUpdateSchedule\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04spec\x18\x02 \x01(\v2\x15.edri.v1.ScheduleSpecR\x04spec\x12\x1a\n" +
-	"\brevision\x18\x03 \x01(\x04R\brevision\"$\n" +
+	"\brevision\x18\x03 \x01(\x04R\brevision\x12F\n" +
+	"\flimit_counts\x18\x04 \x01(\x0e2#.edri.v1.UpdateSchedule.LimitCountsR\vlimitCounts\"E\n" +
+	"\vLimitCounts\x12\x1c\n" +
+	"\x18LIMIT_COUNTS_UNSPECIFIED\x10\x00\x12\n" +
+	"\n" +
+	"\x06IN_ALL\x10\x01\x12\f\n" +
+	"\bFROM_NOW\x10\x02\"$\n" +
 	"\x0eDeleteSchedule\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"O\n" +
 	"\rPauseSchedule\x12\x12\n" +
@@ -1442,51 +1508,53 @@ func file_edriv1_cron_proto_rawDescGZIP() []byte {
 	return file_edriv1_cron_proto_rawDescData
 }
 
-var file_edriv1_cron_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_edriv1_cron_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_edriv1_cron_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_edriv1_cron_proto_goTypes = []any{
-	(ScheduleSpec_Overlap)(0), // 0: edri.v1.ScheduleSpec.Overlap
-	(ScheduleSpec_CatchUp)(0), // 1: edri.v1.ScheduleSpec.CatchUp
-	(*ScheduleSpec)(nil),      // 2: edri.v1.ScheduleSpec
-	(*ScheduleAction)(nil),    // 3: edri.v1.ScheduleAction
-	(*AppendAction)(nil),      // 4: edri.v1.AppendAction
-	(*RequestAction)(nil),     // 5: edri.v1.RequestAction
-	(*CreateSchedule)(nil),    // 6: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),    // 7: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),    // 8: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),     // 9: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),   // 10: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),  // 11: edri.v1.BackfillSchedule
-	(*StopBackfill)(nil),      // 12: edri.v1.StopBackfill
-	(*AppendLater)(nil),       // 13: edri.v1.AppendLater
-	(*CancelLater)(nil),       // 14: edri.v1.CancelLater
-	(*ScheduleChanged)(nil),   // 15: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),     // 16: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),     // 17: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),      // 18: edri.v1.AppendsLater
-	(*KeyTransaction)(nil),    // 19: edri.v1.KeyTransaction
-	(*StartRun)(nil),          // 20: edri.v1.StartRun
-	(*CloudEvent)(nil),        // 21: edri.v1.CloudEvent
+	(ScheduleSpec_Overlap)(0),       // 0: edri.v1.ScheduleSpec.Overlap
+	(ScheduleSpec_CatchUp)(0),       // 1: edri.v1.ScheduleSpec.CatchUp
+	(UpdateSchedule_LimitCounts)(0), // 2: edri.v1.UpdateSchedule.LimitCounts
+	(*ScheduleSpec)(nil),            // 3: edri.v1.ScheduleSpec
+	(*ScheduleAction)(nil),          // 4: edri.v1.ScheduleAction
+	(*AppendAction)(nil),            // 5: edri.v1.AppendAction
+	(*RequestAction)(nil),           // 6: edri.v1.RequestAction
+	(*CreateSchedule)(nil),          // 7: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),          // 8: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),          // 9: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),           // 10: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),         // 11: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),        // 12: edri.v1.BackfillSchedule
+	(*StopBackfill)(nil),            // 13: edri.v1.StopBackfill
+	(*AppendLater)(nil),             // 14: edri.v1.AppendLater
+	(*CancelLater)(nil),             // 15: edri.v1.CancelLater
+	(*ScheduleChanged)(nil),         // 16: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),           // 17: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),           // 18: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),            // 19: edri.v1.AppendsLater
+	(*KeyTransaction)(nil),          // 20: edri.v1.KeyTransaction
+	(*StartRun)(nil),                // 21: edri.v1.StartRun
+	(*CloudEvent)(nil),              // 22: edri.v1.CloudEvent
 }
 var file_edriv1_cron_proto_depIdxs = []int32{
 	0,  // 0: edri.v1.ScheduleSpec.overlap:type_name -> edri.v1.ScheduleSpec.Overlap
 	1,  // 1: edri.v1.ScheduleSpec.catch_up:type_name -> edri.v1.ScheduleSpec.CatchUp
-	3,  // 2: edri.v1.ScheduleSpec.action:type_name -> edri.v1.ScheduleAction
-	4,  // 3: edri.v1.ScheduleAction.append:type_name -> edri.v1.AppendAction
-	5,  // 4: edri.v1.ScheduleAction.request:type_name -> edri.v1.RequestAction
-	19, // 5: edri.v1.ScheduleAction.keys:type_name -> edri.v1.KeyTransaction
-	20, // 6: edri.v1.ScheduleAction.start:type_name -> edri.v1.StartRun
-	21, // 7: edri.v1.AppendAction.event:type_name -> edri.v1.CloudEvent
-	21, // 8: edri.v1.RequestAction.event:type_name -> edri.v1.CloudEvent
-	2,  // 9: edri.v1.CreateSchedule.spec:type_name -> edri.v1.ScheduleSpec
-	2,  // 10: edri.v1.UpdateSchedule.spec:type_name -> edri.v1.ScheduleSpec
-	0,  // 11: edri.v1.BackfillSchedule.overlap:type_name -> edri.v1.ScheduleSpec.Overlap
-	21, // 12: edri.v1.AppendLater.event:type_name -> edri.v1.CloudEvent
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	4,  // 2: edri.v1.ScheduleSpec.action:type_name -> edri.v1.ScheduleAction
+	5,  // 3: edri.v1.ScheduleAction.append:type_name -> edri.v1.AppendAction
+	6,  // 4: edri.v1.ScheduleAction.request:type_name -> edri.v1.RequestAction
+	20, // 5: edri.v1.ScheduleAction.keys:type_name -> edri.v1.KeyTransaction
+	21, // 6: edri.v1.ScheduleAction.start:type_name -> edri.v1.StartRun
+	22, // 7: edri.v1.AppendAction.event:type_name -> edri.v1.CloudEvent
+	22, // 8: edri.v1.RequestAction.event:type_name -> edri.v1.CloudEvent
+	3,  // 9: edri.v1.CreateSchedule.spec:type_name -> edri.v1.ScheduleSpec
+	3,  // 10: edri.v1.UpdateSchedule.spec:type_name -> edri.v1.ScheduleSpec
+	2,  // 11: edri.v1.UpdateSchedule.limit_counts:type_name -> edri.v1.UpdateSchedule.LimitCounts
+	0,  // 12: edri.v1.BackfillSchedule.overlap:type_name -> edri.v1.ScheduleSpec.Overlap
+	22, // 13: edri.v1.AppendLater.event:type_name -> edri.v1.CloudEvent
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_cron_proto_init() }
@@ -1508,7 +1576,7 @@ func file_edriv1_cron_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_cron_proto_rawDesc), len(file_edriv1_cron_proto_rawDesc)),
-			NumEnums:      2,
+			NumEnums:      3,
 			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,

@@ -2542,7 +2542,7 @@ type UpdateSubscription struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Config *SubscriptionConfig    `protobuf:"bytes,2,opt,name=config,proto3" json:"config,omitempty"`
-	// The version may be lower.
+	// The version may be lower. The config may also lack a stored condition or secret although its version is the same.
 	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -3,7 +3,6 @@ package backend
 import (
 	"github.com/edri-io/edri/api/internal/saferules"
 	"github.com/edri-io/edri/consensus"
-	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
 )
 
@@ -21,19 +20,13 @@ func (s *Service) Submit(caller consensus.Caller, commits [][]byte, done consens
 		}
 		begin = end + 1
 	}
+	stored := &definitions{s, caller.Grants}
 	for i, commit := range commits {
 		var err error
-		if commits[i], err = saferules.Complete(commit, s.storedSchedule); err != nil {
+		if commits[i], err = saferules.Complete(commit, stored); err != nil {
 			submitUpTo(i)
 			done(i, nil, event.AsError(err))
 		}
 	}
 	submitUpTo(len(commits))
-}
-
-func (s *Service) storedSchedule(name string) []byte {
-	v := s.Config.Node.View()
-	defer v.Close()
-	schedule, _ := cron.ScheduleOf(v, name) // without it, each expression counts as new
-	return schedule.Wire
 }

@@ -208,7 +208,7 @@ func (p *parser) request() *edriv1.ReadRequest {
 		Types: p.types(), TypePrefix: p.query.Get("type_prefix"),
 		Subject: p.query.Get("subject"), Source: p.query.Get("source"), Correlation: p.query.Get("correlation"), Actor: p.query.Get("actor"),
 		EventId: p.query.Get("event_id"), HideOwn: p.boolean("hide_own"), Where: p.query.Get("where"),
-		From: p.number("from"), To: p.number("to"), Since: p.time("since"), Until: p.time("until"),
+		From: p.number("from"), To: p.number("to"), Since: p.time("since"), Until: p.upperBound("until"),
 		Reverse: p.boolean("reverse"), Limit: p.number("limit"), Cursor: p.query.Get("cursor"),
 		Consistency: p.consistency(), MinPosition: p.number("min_position"),
 	}
@@ -259,6 +259,13 @@ func (p *parser) time(name string) int64 {
 		return 0
 	}
 	return t.UnixNano()
+}
+
+func (p *parser) upperBound(name string) int64 {
+	if err := event.CheckUpperBound(p.query.Get(name)); err != nil && p.err == nil {
+		p.err = event.Errorf(event.CodeInvalid, "parameter %s: %s", name, event.AsError(err).Message)
+	}
+	return p.time(name)
 }
 
 func (p *parser) boolean(name string) bool {

@@ -1,6 +1,7 @@
 package reading
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -40,7 +41,7 @@ func NewQuery(r *edriv1.ReadRequest) (log.Query, error) {
 		return q, event.TooLarge("types of a read", int64(len(q.Types)), maxTypes)
 	}
 	for _, typ := range q.Types {
-		if err := event.CheckName("type", typ); err != nil {
+		if err := cmp.Or(event.CheckName("type", typ), event.CheckSelectedType(typ, false)); err != nil {
 			return q, err
 		}
 	}
@@ -55,7 +56,7 @@ func NewQuery(r *edriv1.ReadRequest) (log.Query, error) {
 			return q, err
 		}
 	}
-	if err := lists.CheckPrefix("type_prefix", q.TypePrefix); err != nil {
+	if err := cmp.Or(lists.CheckPrefix("type_prefix", q.TypePrefix), event.CheckSelectedType(q.TypePrefix, true)); err != nil {
 		return q, err
 	}
 	switch {

@@ -20,12 +20,16 @@ const (
 	transactionCompare = 1
 	keyOpGet           = 3
 
-	scheduleName = 1
-	scheduleSpec = 2
-	specAction   = 16
-	actionStart  = 4
+	definitionName = 1
+
+	scheduleSpec        = 2
+	scheduleLimitCounts = 4
+	specAction          = 16
+	actionStart         = 4
 
 	subscriptionConfig = 2
+	subscriptionForce  = 3
+	subscriptionEnsure = 4
 	subscriptionLinked = 5
 	configTarget       = 17
 	configOnLoss       = 19
@@ -43,7 +47,7 @@ type contents struct {
 	isEffects   bool // a handler's; its delivery takes effect once, whether or not its events are new
 	isAdvance   bool // a run's; the rules of that run have chosen the options
 	completable bool // an operation has a function in completerOf
-	schedules   bool
+	defines     bool
 }
 
 func contentsOf(commit []byte) (c contents) {
@@ -68,7 +72,7 @@ func contentsOf(commit []byte) (c contents) {
 		default:
 			c.changes = true
 			c.completable = c.completable || completerOf(op.Number) != nil
-			c.schedules = c.schedules || definesSchedule(op.Number)
+			c.defines = c.defines || defines(op.Number)
 		}
 	}
 	return c
@@ -86,16 +90,16 @@ func writesKeys(transaction []byte) bool {
 
 // Complete returns an encoded edri.v1.Commit with the safe options, or the reason why it is refused. It does not change
 // the given bytes, and allocates nothing for a commit that needs no option.
-func Complete(commit []byte, stored StoredSchedule) ([]byte, error) {
+func Complete(commit []byte, stored Stored) ([]byte, error) {
 	c := contentsOf(commit)
+	if c.defines {
+		if err := checkDefinitions(commit, stored); err != nil {
+			return nil, err
+		}
+	}
 	guardsDuplicates := c.appends && c.changes && !c.each && !c.isEffects
 	if c.isAdvance || !guardsDuplicates && !c.completable {
 		return commit, nil
-	}
-	if c.schedules {
-		if err := checkSchedules(commit, stored); err != nil {
-			return nil, err
-		}
 	}
 	return wire.Rewrite(commit, commitOps, func(op []byte) []byte {
 		f := wire.Walk(op)
@@ -117,8 +121,10 @@ func completerOf(op uint32) func(body []byte) []byte {
 		return completeStart
 	case ops.UpdateRun:
 		return completeUpdate
-	case ops.CreateSchedule, ops.UpdateSchedule:
+	case ops.CreateSchedule:
 		return completeSchedule
+	case ops.UpdateSchedule:
+		return completeScheduleUpdate
 	case ops.CreateSubscription, ops.UpdateSubscription:
 		return completeSubscription
 	}

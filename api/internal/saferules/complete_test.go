@@ -26,7 +26,19 @@ func encode(t *testing.T, m proto.Message, text string) []byte {
 	return b
 }
 
-func noSchedule(string) []byte { return nil }
+// stored has one schedule and one subscription, both with the name old. The schedule has fired twice.
+type stored struct{ spec, config []byte }
+
+func (s stored) Schedule(name string) ([]byte, uint64) {
+	if name != "old" {
+		return nil, 0
+	}
+	return s.spec, 2
+}
+
+func (s stored) Subscription(name string) []byte { return map[string][]byte{"old": s.config}[name] }
+
+var nothingStored saferules.Stored = stored{}
 
 // The node adds the text between « and » to each commit.
 var completions = map[string]string{
@@ -66,7 +78,7 @@ func TestCommitsGetTheSafeOptions(t *testing.T) {
 		}
 		sent := encode(t, new(edriv1.Commit), without)
 		kept := bytes.Clone(sent)
-		encoded, err := saferules.Complete(sent, noSchedule)
+		encoded, err := saferules.Complete(sent, nothingStored)
 		var got, want edriv1.Commit
 		encode(t, &want, strings.NewReplacer("«", "", "»", "").Replace(text))
 		if err != nil || proto.Unmarshal(encoded, &got) != nil || !proto.Equal(&got, &want) {
@@ -75,7 +87,7 @@ func TestCommitsGetTheSafeOptions(t *testing.T) {
 		if !bytes.Equal(sent, kept) {
 			t.Errorf("%s: the caller's bytes have changed", name)
 		}
-		if again, _ := saferules.Complete(encoded, noSchedule); !bytes.Equal(again, encoded) {
+		if again, _ := saferules.Complete(encoded, nothingStored); !bytes.Equal(again, encoded) {
 			t.Errorf("%s: a second pass changes the commit", name)
 		}
 	}
@@ -83,7 +95,7 @@ func TestCommitsGetTheSafeOptions(t *testing.T) {
 
 func TestAppendsAloneCostNoAllocation(t *testing.T) {
 	commit := encode(t, new(edriv1.Commit), completions["appends alone"])
-	if n := testing.AllocsPerRun(10, func() { _, _ = saferules.Complete(commit, noSchedule) }); n != 0 {
+	if n := testing.AllocsPerRun(10, func() { _, _ = saferules.Complete(commit, nothingStored) }); n != 0 {
 		t.Errorf("got %v allocations", n)
 	}
 }
@@ -91,7 +103,6 @@ func TestAppendsAloneCostNoAllocation(t *testing.T) {
 func TestOnlyNewCronStepsAreRefused(t *testing.T) {
 	t.Parallel()
 	spec := encode(t, new(edriv1.ScheduleSpec), `cron: "*/90 * * * *" exclude_cron: "* */30 * * *"`)
-	stored := func(name string) []byte { return map[string][]byte{"old": spec}[name] }
 	for text, want := range map[string]event.Code{
 		`create_schedule {name: "new" spec {cron: "*/90 * * * *"}}`:                                          event.CodeInvalid,
 		`create_schedule {name: "new" spec {cron: "*/30 * * * *"}}`:                                          "",
@@ -101,7 +112,7 @@ func TestOnlyNewCronStepsAreRefused(t *testing.T) {
 		`update_schedule {name: "old" spec {cron: "*/120 * * * *"}}`:                                         event.CodeInvalid,
 		`update_schedule {name: "old" spec {cron: "*/90 * * * *" exclude_cron: "* */40 * * *"}}`:             event.CodeInvalid,
 	} {
-		_, err := saferules.Complete(encode(t, new(edriv1.Commit), "ops {"+text+"}"), stored)
+		_, err := saferules.Complete(encode(t, new(edriv1.Commit), "ops {"+text+"}"), stored{spec: spec})
 		if (err == nil) != (want == "") || err != nil && event.CodeOf(err) != want {
 			t.Errorf("%s: got %v, want the code %q", text, err, want)
 		}

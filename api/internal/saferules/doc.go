@@ -10,5 +10,8 @@
 //	an update of a run                      same_name
 //	a subscription without on_loss          on_loss is alarm
 //
+// The package also refuses definitions that are certainly mistakes. It compares them with the node's own state, which may
+// lack a change of the same moment.
+//
 // A malformed commit stays as it is, and the node's checks refuse it later.
 package saferules

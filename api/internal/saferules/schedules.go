@@ -12,27 +12,60 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// StoredSchedule returns the encoded edri.v1.ScheduleSpec of a schedule, or nil if the node does not know it.
-type StoredSchedule func(name string) []byte
-
-func definesSchedule(op uint32) bool { return op == ops.CreateSchedule || op == ops.UpdateSchedule }
-
-// checkSchedules calls CheckCronSteps for each schedule that a commit defines.
-func checkSchedules(commit []byte, stored StoredSchedule) error {
-	for f := wire.Walk(commit); f.Next(); {
-		op := wire.Walk(f.Bytes)
-		if f.Number != commitOps || !op.Next() || !definesSchedule(op.Number) {
-			continue
-		}
-		var before []byte
-		if op.Number == ops.UpdateSchedule {
-			before = stored(string(wire.Find(op.Bytes, scheduleName).Bytes))
-		}
-		if err := CheckCronSteps(decodeSpec(wire.Find(op.Bytes, scheduleSpec).Bytes), decodeSpec(before)); err != nil {
-			return err
-		}
+// checkSchedule refuses a definition that would fire more or less often than its author means.
+func checkSchedule(op uint32, body []byte, stored Stored) error {
+	name := string(wire.Find(body, definitionName).Bytes)
+	var was []byte
+	var fired uint64
+	if op == ops.UpdateSchedule {
+		was, fired = stored.Schedule(name)
+	} else if err := checkNewName("schedule", name); err != nil {
+		return err
+	}
+	spec, before := decodeSpec(wire.Find(body, scheduleSpec).Bytes), decodeSpec(was)
+	if err := CheckCronSteps(spec, before); err != nil {
+		return err
+	}
+	if reason := skipsFires(spec); reason != "" && reason != skipsFires(before) {
+		return event.Errorf(event.CodeInvalid, "%s, so the overlap policy would skip fires; choose the overlap policy that buffers all fires", reason)
+	}
+	isChanged := spec.GetLimit() != 0 && spec.GetLimit() != before.GetLimit()
+	if fired > 0 && isChanged && wire.Find(body, scheduleLimitCounts).Value == 0 {
+		return event.Errorf(event.CodeInvalid, "schedule %s has fired %s, so the new limit %d can mean two things; "+
+			"set limit_counts (--limit-counts) to in_all if the limit includes these fires, or to from_now for %[3]d more fires",
+			name, event.FormatCount(int(fired), "time"), spec.GetLimit())
 	}
 	return nil
+}
+
+// skipsFires names a setting that makes a schedule due while its previous run or request is in progress, if the overlap
+// policy then skips fires.
+func skipsFires(spec *edriv1.ScheduleSpec) string {
+	lasts := spec.GetAction().GetStart() != nil || spec.GetAction().GetRequest() != nil
+	switch overlap := spec.GetOverlap(); {
+	case !lasts || spec.At != 0 || overlap == edriv1.ScheduleSpec_BUFFER_ALL || overlap == edriv1.ScheduleSpec_ALLOW:
+		return ""
+	case spec.CatchUp == edriv1.ScheduleSpec_ALL:
+		return "the catch-up policy all fires the missed times at once"
+	case spec.Every != 0 && spec.Jitter > spec.Every:
+		return "the jitter is longer than the interval"
+	}
+	return ""
+}
+
+// completeScheduleUpdate also leaves out FROM_NOW, which is what apply does without the field at every feature level.
+func completeScheduleUpdate(update []byte) []byte {
+	var without []byte
+	f := wire.Walk(update)
+	for f.Next() {
+		if f.Number != scheduleLimitCounts || f.Value != uint64(edriv1.UpdateSchedule_FROM_NOW) {
+			without = f.Append(without)
+		}
+	}
+	if f.Err() != nil {
+		return update
+	}
+	return completeSchedule(without)
 }
 
 // decodeSpec returns nil for a malformed spec, which the scheduler's own check refuses.

@@ -23,7 +23,7 @@ if (call === "read") {
 } else if (call === "get") {
   console.log((await client.get(name))?.value);
 } else if (call === "subscribe") {
-  await client.subscribe(name, { ...(more.length > 1 && { types: more.slice(1) }), orderingKey: "stream", maxDeliver: Number(more[0]) });
+  await client.subscribe(name, { ...(more.length > 1 ? { types: more.slice(1) } : { remove: ["types"] }), orderingKey: "stream", maxDeliver: Number(more[0]) });
 } else if (call === "copy") {
   const stop = new globalThis.AbortController();
   const copy = ({ event }) => {

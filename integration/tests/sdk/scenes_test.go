@@ -145,9 +145,7 @@ func (s sdkScene) keepsSettings(t *testing.T) {
 	defer operate("roles", "bind", "anonymous", "admin")
 
 	d := s.with("EDRI_TOKEN_FILE=" + token)
-	if got := d.call(t, "subscribe", "billing", "3", "order.*"); !strings.Contains(got, "stands for itself") {
-		t.Errorf("got %q, want the node's warning", got)
-	}
+	d.call(t, "subscribe", "billing", "3", "order.placed")
 	if out := harness.Edri(t, s.node.URL(), nil, "subscriptions", "show", "billing", "--token-file", token); !strings.Contains(out.Stderr, "denied") {
 		t.Errorf("the role sees the backlog: %+v", out)
 	}

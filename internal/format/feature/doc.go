@@ -246,6 +246,21 @@ const (
 	// IndexedWaits indexes a wait for an event by all its equalities, and leaves large groups of waits to the leader. It
 	// holds a run's timers until the earlier events have reached the run's waits.
 	IndexedWaits = 8
+	// LimitsInAll lets an update of a schedule set a limit that includes the fires so far.
+	LimitsInAll = 8
 	// LongEndings lets a full history take steps and results, and all that a run does after it was asked to end.
 	LongEndings = 8
+	// ExpiredRepeats lets the repeat of an idempotency key send a new attempt if the request has expired without effects.
+	ExpiredRepeats = 8
+	// UpdateInputs makes a run remember a hash of each update's input, so that it can refuse an id with other input.
+	UpdateInputs = 8
+	// UpdatesAfterDrain offers deferred updates to a run again if the run goes on instead of ending.
+	UpdatesAfterDrain = 8
+	// SignalsOfStarts keeps the unread signal of every start with the policy USE. The signal passes to the next run, or
+	// is listed as unfinished work.
+	SignalsOfStarts = 8
+	// LastingRuns refuses a start with the policy USE if the open run is being canceled.
+	LastingRuns = 8
+	// AnswersWakeRuns lets an answer about a changed wait for an event wake the runs that have such a wait.
+	AnswersWakeRuns = 8
 )

@@ -102,7 +102,7 @@ func queryOf(s url.Values) (q client.Query, err error) {
 	if q.Since, err = commitTime(s.Get("since")); err == nil {
 		q.Until, err = commitTime(s.Get("until"))
 	}
-	return q, err
+	return q, cmp.Or(err, event.CheckUpperBound(s.Get("until")))
 }
 
 // commitTime reads a time or an age, and moves it into the range of commit times.

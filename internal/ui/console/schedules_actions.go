@@ -87,6 +87,9 @@ func rangeOf(a url.Values) (from, to time.Time, err error) {
 	if to, err = event.ParsePast(cmp.Or(strings.TrimSpace(a.Get("to")), "0s"), now); err != nil {
 		return from, to, err
 	}
+	if err := event.CheckUpperBound(strings.TrimSpace(a.Get("to"))); err != nil {
+		return from, to, err
+	}
 	if from.Year() <= 1970 || to.After(now) || from.After(to) {
 		err = event.Errorf(event.CodeInvalid, "the range from %s to %s must run forward, and lie between 1971 and now", explain.Time(from), explain.Time(to))
 	}

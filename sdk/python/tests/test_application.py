@@ -81,16 +81,26 @@ class Time(Case):
             with self.subTest(due), self.assertRaisesRegex(edri.Error, "2199"):
                 self.client.append_later(self.name, self.event(), **due)
 
-    def test_a_schedule_warns_of_lost_and_extra_fires(self):
+    def test_a_schedule_refuses_lost_and_extra_fires(self):
         self.addCleanup(self.client.delete_schedule, self.name)
         with self.assertLogs("edri", "WARNING") as logs:
             self.client.schedule(self.name, edri.Append(self.name, self.event()), every=1, limit=1)
             self.first(1, self.name)
             self.assertEqual(logs.output, [])
             self.client.schedule(self.name, edri.Start(self.name), every=3600)
-            self.client.schedule(self.name, edri.Start(self.name), every=3600, limit=4, catch_up="all")
+        self.assertIn("reached its limit", logs.output[0])
+        for options, refusal in (({"limit": 4}, "has fired 1 time"), ({"catch_up": "all"}, "overlap policy")):
+            self.assertRaisesRegex(edri.Error, refusal, self.client.schedule, self.name, edri.Start(self.name), every=3600, **options)
+        self.client.schedule(self.name, edri.Start(self.name), every=3600, limit=4, limit_counts="in_all")
+        with self.fails("not_found"):
             self.client.trigger_schedule(self.name)
-        self.assertRegex(" ".join(logs.output), "reached its limit.*buffer_all.*limit of 4.*did not fire: not_found")
+
+    def test_a_subscription_loses_a_condition_only_on_purpose(self):
+        self.addCleanup(self.client.unsubscribe, self.name)
+        self.client.subscribe(self.name, types=self.name, stream_prefix="a/", where="data.n > 1")
+        for options in ({"types": self.name}, {"stream_prefix": "a/"}, {"types": self.name, "where": edri.ANY}):
+            self.assertRaisesRegex(edri.Error, "would get more events", self.client.subscribe, self.name, **options)
+        self.client.subscribe(self.name, types=self.name, stream_prefix=edri.ANY, where=edri.ANY)
 
     def test_a_schedule_is_defined_changed_fired_and_deleted(self):
         options = {"zone": "Europe/Berlin", "jitter": 1, "limit": 9, "catch_up": "all", "start": TOMORROW}

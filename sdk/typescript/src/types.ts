@@ -227,6 +227,8 @@ export interface Schedule {
   start?: Date;
   end?: Date;
   limit?: number;
+  /** Required to change the limit of a schedule that has fired. With in_all, the limit includes the fires so far. */
+  limitCounts?: "in_all" | "from_now";
   overlap?: "skip" | "buffer_one" | "buffer_all" | "cancel_other" | "allow";
   catchUp?: "none" | "last" | "all";
   catchUpCap?: number;
@@ -268,7 +270,7 @@ export interface SubscribeOptions {
   where?: string;
   stream?: string;
   /** The stored conditions to remove. */
-  remove?: readonly ("filter" | "where" | "stream")[];
+  remove?: readonly ("filter" | "where" | "stream" | "streamPrefix" | "types")[];
   maxInFlight?: number;
   maxPending?: number;
   priority?: number;

@@ -111,7 +111,15 @@ test("a delayed event after 2262 is refused with the limit", async (t) => {
   }
 });
 
-test("a schedule warns of lost and extra fires", async (t) => {
+test("a subscription loses a condition only on purpose", async (t) => {
+  const types = [t.name];
+  await t.client.subscribe(t.name, { types, streamPrefix: "a/", where: "data.n > 1" });
+  await rejects(t.client.subscribe(t.name, { types }), /would get more events/);
+  await rejects(t.client.subscribe(t.name, { types, remove: ["where"] }), /would get more events/);
+  await t.client.subscribe(t.name, { types, remove: ["where", "streamPrefix"] });
+});
+
+test("a schedule refuses lost and extra fires", async (t) => {
   const warnings: string[] = [];
   const client = t.connect({ warn: (message) => warnings.push(message) });
   const schedule = { everyMs: 86_400_000, limit: 3, action: { op: "request", event: t.event(1) } } as const;
@@ -120,8 +128,10 @@ test("a schedule warns of lost and extra fires", async (t) => {
   await client.schedule(t.name, schedule);
   deepEqual(warnings.length, 0);
   await client.triggerSchedule(t.name);
-  await client.schedule(t.name, { ...schedule, limit: 4, catchUp: "all" });
-  match(warnings.join(), /did not fire: overlap.*buffer_all.*new limit of 4/);
+  match(warnings.join(), /did not fire: overlap/);
+  await rejects(client.schedule(t.name, { ...schedule, catchUp: "all" }), /overlap policy/);
+  await rejects(client.schedule(t.name, { ...schedule, limit: 4 }), /has fired 1 time/);
+  await client.schedule(t.name, { ...schedule, limit: 4, limitCounts: "in_all", action: { op: "start", workflow: t.name } });
   await client.deleteSchedule(t.name);
 });
 

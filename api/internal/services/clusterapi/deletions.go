@@ -152,6 +152,9 @@ func (p *preview) retention(r *edriv1.SetRetentionRequest) error {
 		return err
 	}
 	if change.Age != nil {
+		if err := checkOverlaps(p.v, core.Rule{Age: *change.Age}); err != nil {
+			return err
+		}
 		limits.Age = *change.Age
 	}
 	if change.Bytes != nil {
@@ -170,6 +173,9 @@ func (p *preview) retention(r *edriv1.SetRetentionRequest) error {
 func (p *preview) rule(r *edriv1.SetRetentionRuleRequest) error {
 	rule := core.Rule{StreamPrefix: r.GetStreamPrefix(), TypePrefix: r.GetTypePrefix(), Age: time.Duration(r.GetAge())}
 	if err := consensus.CheckRule(rule); err != nil {
+		return err
+	}
+	if err := checkOverlaps(p.v, rule); err != nil {
 		return err
 	}
 	first, err := p.v.Bound(p.now, rule.Age, 0)

@@ -61,6 +61,11 @@ func setRetention(ctx context.Context, s *backend.Service, request *edriv1.SetRe
 	if err != nil {
 		return nil, err
 	}
+	if change.Age != nil {
+		if err := checkOverlapsNow(s, core.Rule{Age: *change.Age}); err != nil {
+			return nil, err
+		}
+	}
 	ctx, cancel := s.UntilStop(ctx)
 	defer cancel()
 	if err := s.Config.Node.SetRetention(ctx, change); err != nil {
@@ -87,6 +92,9 @@ func setRetentionRule(ctx context.Context, s *backend.Service, request *edriv1.S
 	ctx, cancel := s.UntilStop(ctx)
 	defer cancel()
 	rule := core.Rule{StreamPrefix: request.StreamPrefix, TypePrefix: request.TypePrefix, Age: time.Duration(request.Age)}
+	if err := checkOverlapsNow(s, rule); err != nil {
+		return nil, err
+	}
 	if err := s.Config.Node.SetRule(ctx, rule); err != nil {
 		return nil, err
 	}

@@ -98,7 +98,7 @@ func (a *App) Action(f func(ctx context.Context, args []string) error) func(*cob
 			ctx = priorwrites.Assume(ctx)
 		}
 		return a.failAtWarning(ctx, func(ctx context.Context) error {
-			if err := flagvalue.CheckSelection(cmd.Flags(), a.Warn); err != nil {
+			if err := flagvalue.CheckSelection(cmd.Flags()); err != nil {
 				return err
 			}
 			if err := Warned(ctx); err != nil {

@@ -1,8 +1,8 @@
 package flagvalue
 
 import (
+	"cmp"
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,11 +13,10 @@ import (
 
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // selectFlag is a text that restricts a command's selection. It keeps all texts that were
-// given, for doubts.
+// given, for CheckSelection.
 type selectFlag struct {
 	last  *string
 	given []string
@@ -47,23 +46,16 @@ func (f *selectFlag) Set(s string) error {
 // Type implements pflag.Value.
 func (*selectFlag) Type() string { return "string" }
 
-// typeListFlags take lists of types or patterns.
-var typeListFlags = []string{"type", "send", "receive", "ask", "answer", "share"}
+// patternListFlags take lists of types or patterns.
+var patternListFlags = []string{"send", "receive", "ask", "answer", "share"}
 
-// spacedTypes finds two dotted names with a space between them. That is one valid name, but seldom meant so.
+// spacedTypes finds two dotted names with a space between them.
 var spacedTypes = regexp.MustCompile(`\.[^\s,]+ +[^\s,]+\.`)
 
-// CheckSelection refuses a selecting flag with an empty value, because a shell variable that is not set would then
-// select everything. It also warns of flags that may select something else than their author means.
-func CheckSelection(flags *pflag.FlagSet, warn func(warnings.Warning, ...string)) (err error) {
-	flags.Visit(func(f *pflag.Flag) {
-		if values, selects := selectingValues(f); selects && (len(values) == 0 || slices.Contains(values, "")) {
-			err = cli.Usagef("--%s is empty; give it a value, or leave it out", f.Name)
-		}
-	})
-	if err == nil {
-		flags.Visit(func(f *pflag.Flag) { warnOfFlag(flags, f, warn) })
-	}
+// CheckSelection refuses a selecting flag that cannot mean what was typed. For example, an empty value from a shell
+// variable that is not set would select everything.
+func CheckSelection(flags *pflag.FlagSet) (err error) {
+	flags.Visit(func(f *pflag.Flag) { err = cmp.Or(err, checkFlag(flags, f)) })
 	return err
 }
 
@@ -80,32 +72,30 @@ func selectingValues(f *pflag.Flag) (values []string, selects bool) {
 	return nil, false
 }
 
-// warnOfFlag warns of a space in a type, of a repeated flag whose last value counts, and of a * that stands for itself.
-func warnOfFlag(flags *pflag.FlagSet, f *pflag.Flag, warn func(warnings.Warning, ...string)) {
-	if slices.Contains(typeListFlags, f.Name) && spacedTypes.MatchString(f.Value.String()) {
-		warn(warnings.SpaceInType, fmt.Sprintf("a space in --%s is part of one type's name; separate several types by commas", f.Name))
+func checkFlag(flags *pflag.FlagSet, f *pflag.Flag) error {
+	if slices.Contains(patternListFlags, f.Name) && spacedTypes.MatchString(f.Value.String()) {
+		return cli.Usagef("a space in --%s would be part of one type's name; separate several types by commas", f.Name)
 	}
-	values, _ := selectingValues(f)
-	if _, single := f.Value.(*selectFlag); single && len(values) > 1 {
-		warn(warnings.IgnoredFlag, fmt.Sprintf("--%s is given %d times; only the last value is used: %q", f.Name, len(values), f.Value))
+	values, selects := selectingValues(f)
+	_, isSingle := f.Value.(*selectFlag)
+	switch {
+	case !selects:
+		return nil
+	case len(values) == 0 || slices.Contains(values, ""):
+		return cli.Usagef("--%s is empty; give it a value, or leave it out", f.Name)
+	case isSingle && len(slices.Compact(slices.Clone(values))) > 1:
+		return cli.Usagef("--%s is given %d times, but takes only one value", f.Name, len(values))
 	}
-	subscribes := flags.Lookup("filter") != nil // then the cluster tells of the *
 	for _, value := range values {
-		if f.Name == "type" && value != strings.TrimSpace(value) {
-			warn(warnings.SpaceInType, fmt.Sprintf("the space in --type %q is part of the type's name; separate types by commas without spaces", value))
+		begin, hasStar := strings.CutSuffix(value, "*")
+		switch {
+		case hasStar && strings.HasSuffix(f.Name, "prefix"):
+			return cli.Usagef("the * in --%s %q is not a wildcard; write --%[1]s %[3]q", f.Name, value, begin)
+		case hasStar && flags.Lookup(f.Name+"-prefix") != nil && flags.Lookup("where") != nil:
+			return cli.Usagef("the * in --%s %q is not a wildcard; write --%[1]s-prefix %[3]q, or use --where for a name that has a *", f.Name, value, begin)
 		}
-		begin, ok := strings.CutSuffix(value, "*")
-		if !ok || subscribes && !strings.HasPrefix(f.Name, "stream") {
-			continue
-		}
-		advice := ""
-		if strings.HasSuffix(f.Name, "prefix") {
-			advice = fmt.Sprintf("; write --%s %q", f.Name, begin)
-		} else if flags.Lookup(f.Name+"-prefix") != nil {
-			advice = fmt.Sprintf("; write --%s-prefix %q", f.Name, begin)
-		}
-		warn(warnings.LiteralStar, fmt.Sprintf("the * in --%s %q is not a wildcard%s", f.Name, value, advice))
 	}
+	return nil
 }
 
 // Refused is the usage error of a flag that pflag refused, in words for people.

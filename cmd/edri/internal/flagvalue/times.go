@@ -3,6 +3,7 @@ package flagvalue
 import (
 	"errors"
 	"math"
+	"strconv"
 	"strings"
 	"time"
 
@@ -12,6 +13,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
+
+// maxMonths is the largest number of minutes that CheckAge takes for a possible number of months.
+const maxMonths = 36
 
 // durationFlag is a duration as event.ParseDuration reads it.
 type durationFlag time.Duration
@@ -86,10 +90,19 @@ func (*durationsFlag) Type() string { return "durations" }
 // nanoseconds since 1970 in 63 bits: a time outside becomes the first or the last of
 // them, which selects the same events.
 func ParseWhen(flag, s string, now time.Time) (time.Time, error) {
+	return ParseWhenIn(flag, s, now, "")
+}
+
+// ParseWhenIn is ParseWhen for times that are in an IANA zone unless they name an offset.
+func ParseWhenIn(flag, s string, now time.Time, zone string) (time.Time, error) {
 	if s == "" {
 		return time.Time{}, nil
 	}
-	t, err := event.ParsePast(s, now)
+	location, err := loadZone(flag, s, zone)
+	if err != nil {
+		return time.Time{}, err
+	}
+	t, err := event.ParsePastIn(s, now, location)
 	if err != nil {
 		return t, flagError(flag, err)
 	}
@@ -116,9 +129,9 @@ func ParseAheadIn(flag, s string, now time.Time, zone string) (time.Time, error)
 	if s == "" {
 		return time.Time{}, nil
 	}
-	location, err := time.LoadLocation(zone)
+	location, err := loadZone(flag, s, zone)
 	if err != nil {
-		return time.Time{}, cli.Usagef("--%s %q: this machine does not know the time zone %q; give an offset, such as +01:00", flag, s, zone)
+		return time.Time{}, err
 	}
 	t, err := event.ParseAheadIn(s, now, location)
 	if err != nil {
@@ -128,4 +141,29 @@ func ParseAheadIn(flag, s string, now time.Time, zone string) (time.Time, error)
 		return t, cli.Usagef("--%s %q: is not within the years 1971 to 2261", flag, s)
 	}
 	return t, nil
+}
+
+func loadZone(flag, s, zone string) (*time.Location, error) {
+	location, err := time.LoadLocation(zone)
+	if err != nil {
+		return nil, cli.Usagef("--%s %q: this machine does not know the time zone %q; give an offset, such as +01:00", flag, s, zone)
+	}
+	return location, nil
+}
+
+// CheckUpperBound refuses a date without a time as the inclusive end of a range.
+func CheckUpperBound(flag, s string) error {
+	if err := event.CheckUpperBound(s); err != nil {
+		return flagError(flag, err)
+	}
+	return nil
+}
+
+// CheckAge refuses an age such as 6m, after which data is deleted. People also write that for six months.
+func CheckAge(flag, s string) error {
+	number, hasUnit := strings.CutSuffix(s, "m")
+	if n, err := strconv.Atoi(number); hasUnit && err == nil && 0 < n && n <= maxMonths {
+		return cli.Usagef("--%s %s can mean two things; write %[2]s0s for minutes, or %dd for months", flag, s, 31*n)
+	}
+	return nil
 }

@@ -8,12 +8,12 @@ import type { WarningCode } from "../warnings/warning-codes.js";
 import { warn } from "../warnings/warnings.js";
 
 /** Yields the reasons why a read may return other events than its author expects. */
-function* optionWarnings(query: ReadQuery & Resume, types: string[]): Generator<[WarningCode, string], void> {
+function* optionWarnings(query: ReadQuery & Resume): Generator<[WarningCode, string], void> {
   if (query.reverse && query.start && !query.cursor) {
     yield ["reverse-start", "a reverse read begins at the newest event and ends at start: to page backwards, use readBatches"];
   }
-  for (const name of [query.stream, query.streamPrefix, query.typePrefix, ...types].map(String)) {
-    if (name.endsWith("*")) yield ["literal-star", `the * in "${name}" is not a wildcard: use streamPrefix or typePrefix, without the *`];
+  for (const name of [query.stream, query.streamPrefix].map(String)) {
+    if (name.endsWith("*")) yield ["literal-star", `the * in "${name}" is not a wildcard: use streamPrefix, without the *`];
   }
 }
 
@@ -21,7 +21,7 @@ function* optionWarnings(query: ReadQuery & Resume, types: string[]): Generator<
 export function typeParameters(transport: Transport, query: ReadQuery & Resume): URLSearchParams {
   if (query.types?.length === 0 && !query.typePrefix) refuseEmpty(transport.judge, "types in the query");
   const types = (query.types ?? []).map((type) => nameOf(type));
-  for (const [code, message] of optionWarnings(query, types)) {
+  for (const [code, message] of optionWarnings(query)) {
     warn(transport.judge, code, message, { headline: `read of ${query.stream ?? "the history"}` });
   }
   return new URLSearchParams(types.map((type) => ["type", type]));

@@ -1,10 +1,9 @@
 import { checkOps } from "../operations/event-types.js";
-import { hasCode } from "../errors.js";
+import { EdriError, hasCode } from "../errors.js";
 import type { Judge } from "../warnings/judge.js";
 import type { Sessions } from "../sessions.js";
 import type { Transport } from "../transport.js";
 import type { Schedule } from "../types.js";
-import { texts, type WarningCode } from "../warnings/warning-codes.js";
 import { warn } from "../warnings/warnings.js";
 import { encodeEvent, encodeOp, encodeStart, encodeTime, type Message, nanoseconds } from "../wire.js";
 
@@ -35,37 +34,28 @@ export async function setSchedule(
   };
   // A stored schedule may have a cron step that the node refuses in a new schedule, so its update comes first.
   const [first, second] = before.spec ? ["updateSchedule", "createSchedule"] : ["createSchedule", "updateSchedule"];
+  const bodies: Record<string, Message> = {
+    createSchedule: { name, spec },
+    updateSchedule: { name, spec, limitCounts: schedule.limitCounts?.toUpperCase() },
+  };
   try {
-    await sessions.commit([{ [first]: { name, spec } }]);
+    await sessions.commit([{ [first]: bodies[first] }]);
   } catch (error) {
     if (!hasCode(error, before.spec ? "not_found" : "exists")) throw error;
-    await sessions.commit([{ [second]: { name, spec } }]);
-  }
-  warnOfSchedule(transport, name, schedule, before);
-}
-
-/** Warns of settings that probably make a schedule fire more or less often than intended. */
-function warnOfSchedule(transport: Transport, name: string, schedule: Schedule, before: Message): void {
-  const { action, catchUp, overlap, limit } = schedule;
-  const canOverlap = action.op === "start" || action.op === "request";
-  if (canOverlap && catchUp === "all" && overlap !== "buffer_all" && overlap !== "allow") {
-    warnOf(transport, name, "catch-up-skipped", texts["catch-up-skipped"]);
-  }
-  if (limit && limit !== Number(before.spec?.limit) && Number(before.fired) > 0) {
-    warnOf(transport, name, "schedule-limit-restarts", `new limit of ${limit}: ${texts["schedule-limit-restarts"]}`);
+    await sessions.commit([{ [second]: bodies[second] }]);
   }
 }
 
-/** Fires a schedule now, and warns if the fire was skipped or has failed. */
+/** Fires a schedule now. It throws if the action fails, and warns if the overlap policy skips the fire. */
 export async function triggerSchedule(sessions: Sessions, transport: Transport, name: string): Promise<void> {
   const { results } = await sessions.commit([{ triggerSchedule: { name } }]);
   const { reason = "" } = results[0].scheduleFired;
-  if (!["", "buffered", "conditions do not hold"].includes(reason))
-    warnOf(transport, name, "schedule-not-fired", `it did not fire: ${reason}`);
-}
-
-function warnOf({ judge }: Transport, name: string, code: WarningCode, problem: string): void {
-  warn(judge, code, problem, { headline: `schedule ${name}: ${problem}` });
+  if (reason === "overlap" || reason === "buffer is full") {
+    const problem = `it did not fire: ${reason}`;
+    warn(transport.judge, "schedule-not-fired", problem, { headline: `schedule ${name}: ${problem}` });
+  } else if (!["", "buffered", "conditions do not hold"].includes(reason)) {
+    throw new EdriError(reason, `the action of schedule ${name} has failed`);
+  }
 }
 
 function encodeAction(action: Schedule["action"], source: string, judge: Judge): Message {

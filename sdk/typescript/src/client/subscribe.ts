@@ -45,7 +45,7 @@ export async function subscribe(
   const types = givenTypes ?? [];
   for (const setting of remove || []) {
     if (setting === "filter") options.filter ??= {};
-    else options[setting] ??= "";
+    else if (setting !== "types") options[setting] ??= "";
   }
   const get = (): Promise<Subscription> => transport.call("Subscriptions/Get", { name });
   const advise = (code: WarningCode, text: string) => warn(transport.judge, code, text, { headline: `subscription ${name} ${text}` });
@@ -87,7 +87,9 @@ export async function subscribe(
     // Without a target the cluster keeps the stored one, and its maker.
     const createSubscription = { name, config: { ...was, ...named, target }, start: encodeStart(start), ensure: was !== undefined };
     try {
-      if (needsCreate) await transport.call("Subscriptions/Create", createSubscription);
+      if (was && removesOnPurpose(was, { ...options, types, typePrefix, target, remove }))
+        await sessions.commit([{ updateSubscription: { name, config: createSubscription.config, force: true } }]);
+      else if (needsCreate) await transport.call("Subscriptions/Create", createSubscription);
       else await sessions.commit([{ createSubscription }]);
       found = await get().catch(() => ({})); // the write has taken effect
       break;
@@ -120,6 +122,16 @@ export async function subscribe(
         `pass ${setting} to confirm it, or pass remove: ["${setting}"] to remove it`,
     );
   }
+}
+
+/** Reports whether the call names a removal, and leaves out nothing that the node would refuse to remove. */
+function removesOnPurpose(was: Config, { target, ...options }: SubscribeOptions): boolean {
+  const replacesFilter = options.filter !== undefined || (options.remove || []).includes("types");
+  const removes = replacesFilter || [options.where, options.stream, options.streamPrefix].includes("");
+  const omitsPrefix = was.streamPrefix && options.streamPrefix === undefined;
+  const omitsTypes = was.filter?.includes('"type"') && !replacesFilter && !options.types?.length && !options.typePrefix;
+  const omitsSecret = target && (["secret", "headers"] as const).some((name) => was.target?.[name] && !target[name]);
+  return removes && !omitsPrefix && !omitsTypes && !omitsSecret;
 }
 
 export async function waitHandled(transport: Transport, name: string, position: number, signal?: AbortSignal) {

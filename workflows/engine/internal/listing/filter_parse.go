@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/attr"
@@ -58,6 +59,9 @@ func (b conditionBuilder) addValue(c *condition, t filter.Token, types []attr.Ty
 		if t.Text != pausedStatus && !slices.Contains(rows.Statuses[1:], workflows.Status(t.Text)) {
 			return t.Errorf("there is no status %q; there are %s", written, statusNames())
 		}
+	}
+	if err := event.CheckUpperBound(t.Text); err != nil && c.op == filter.LessEqual && types[0] == attr.TypeTime {
+		return t.Errorf("%s", event.AsError(err).Message)
 	}
 	found := false
 	for _, typ := range types {

@@ -12,12 +12,12 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 type keepFlags struct {
-	keep        time.Duration
+	keep        string
 	dryRun, now bool
 }
 
@@ -56,21 +56,22 @@ Events that retention has deleted, and erased events, also stay in the archive f
 		Args: cobra.NoArgs,
 		RunE: withArchive(a, func(ctx context.Context, archive client.Archive) error { return setKeep(ctx, a, archive, f) }),
 	}
-	flagvalue.DurationVar(cmd.Flags(), &f.keep, "keep", 0, "how far back a restore can go, such as 30d")
+	cmd.Flags().StringVar(&f.keep, "keep", "", "a `duration` that says how far back a restore can go, such as 30d")
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "print which backups would be deleted, and change nothing")
 	cmd.Flags().BoolVar(&f.now, "now", false, "apply a shorter --keep immediately; this cannot be undone")
 	return cmd
 }
 
 func setKeep(ctx context.Context, a *app.App, archive client.Archive, f keepFlags) error {
-	if f.keep < time.Second {
+	keep, err := event.ParseDuration(f.keep)
+	if err != nil || keep < time.Second {
 		return cli.Usagef("--keep must be a duration of at least 1s, such as 30d or 36h")
 	}
-	if f.keep < time.Hour && f.keep%time.Minute == 0 {
-		a.Warn(warnings.DoubtfulTime, fmt.Sprintf("m means minutes; if you mean months, use --keep %dd", 31*int(f.keep.Minutes())))
+	if err := flagvalue.CheckAge("keep", f.keep); err != nil {
+		return err
 	}
-	change := keepChange{Keep: explain.ShortDuration(f.keep), DryRun: f.dryRun}
-	lines, err := change.preview(ctx, archive, f.keep)
+	change := keepChange{Keep: explain.ShortDuration(keep), DryRun: f.dryRun}
+	lines, err := change.preview(ctx, archive, keep)
 	switch {
 	case f.dryRun && err != nil:
 		return err
@@ -83,7 +84,7 @@ func setKeep(ctx context.Context, a *app.App, archive client.Archive, f keepFlag
 	if f.now {
 		set = archive.SetKeepNow
 	}
-	if err := set(ctx, f.keep); err != nil {
+	if err := set(ctx, keep); err != nil {
 		return err
 	}
 	lines = append([]string{"The archive keeps " + change.Keep + "."}, lines...)

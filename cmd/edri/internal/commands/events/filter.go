@@ -34,7 +34,7 @@ func (f *filterFlags) register(flags *pflag.FlagSet) {
 	flags.Uint64Var((*uint64)(&q.From), "from", 0, "first position")
 	flags.Uint64Var((*uint64)(&q.To), "to", 0, "last position")
 	flagvalue.SelectVar(flags, &f.since, "since", "committed at or after this time, such as 2026-12-18 or 2026-12-18 10:00 in UTC, or how long ago, such as 1d")
-	flagvalue.SelectVar(flags, &f.until, "until", "committed at or before this time, in the format of --since; a date without a time means 00:00")
+	flagvalue.SelectVar(flags, &f.until, "until", "committed at or before this time, in the format of --since; a date needs a time")
 	flags.Uint64Var(&q.Limit, "limit", 0, "maximum number of events; 0 for all")
 	flags.StringVar(&q.Cursor, "cursor", "", "resume at this cursor from an earlier read with the same filter")
 	flags.StringVar(&f.consistency, "consistency", "auto", flagvalue.EventConsistencyUsage)
@@ -48,6 +48,9 @@ func (f *filterFlags) parse() (q client.Query, err error) {
 	}
 	now := time.Now()
 	if q.Since, err = flagvalue.ParseWhen("since", f.since, now); err != nil {
+		return q, err
+	}
+	if err := flagvalue.CheckUpperBound("until", f.until); err != nil {
 		return q, err
 	}
 	if q.Until, err = flagvalue.ParseWhen("until", f.until, now); err != nil {

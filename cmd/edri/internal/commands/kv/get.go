@@ -18,7 +18,6 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -112,7 +111,7 @@ func listCommand(a *app.App) *cobra.Command {
 		if len(args) > 0 {
 			prefix = args[0]
 			if begin, ok := strings.CutSuffix(prefix, "*"); ok {
-				a.Warn(warnings.LiteralStar, fmt.Sprintf("the * in the prefix %q is not a wildcard; write %q", prefix, begin))
+				return cli.Usagef("the * in the prefix %q is not a wildcard; write %q", prefix, begin)
 			}
 		}
 		return app.WriteList(ctx, a, limit,

@@ -12,7 +12,6 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -74,7 +73,6 @@ func showRetention(ctx context.Context, a *app.App) error {
 // writeRetention writes the bounds, the rules and holders if there are any and, unless it is nil, what
 // takes the space.
 func writeRetention(a *app.App, r client.Retention, rules []client.RetentionRule, holders []client.RetentionHolder, u *explain.Usage) error {
-	a.Warn(warnings.RetentionOverlap, overlapWarnings(append([]client.RetentionRule{{Age: r.Age}}, rules...))...)
 	events := event.Position(0)
 	if r.Last > 0 {
 		events = r.Last - r.First + 1

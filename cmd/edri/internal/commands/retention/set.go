@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 )
@@ -33,8 +34,8 @@ only when all events of a segment file are deleted. --bytes deletes whole segmen
 --bytes limit counts the stored events, but not their indexes.
 
 With --stream-prefix, --type-prefix or both, --age creates a retention rule: an age limit
-for only the matching events. The cluster-wide limits also apply to these events. A
-cluster can have up to 100 rules. An event can remain for a minute after it has reached a
+for only the matching events. The cluster-wide limits also apply to these events, so a rule's age must not
+exceed that of a broader rule or of the cluster. A cluster can have up to 100 rules. An event can remain for a minute after it has reached a
 rule's age limit. A rule does not delete events that deliveries or stored runs still need.
 
 The command lists the consumers that have not yet handled the events to be deleted. Such a
@@ -54,9 +55,6 @@ without changing anything.`,
 				return err
 			}
 			look := func(ctx context.Context, c *client.Client) (app.Consequences, error) {
-				if change.Age != nil {
-					warnOfOverlaps(ctx, a, c, client.RetentionRule{Age: *change.Age})
-				}
 				return app.ConsequencesOf(c.PreviewRetention(ctx, change))
 			}
 			return a.Deleting(ctx, dryRun, look, func() error { return setRetention(ctx, a, change) })
@@ -69,7 +67,6 @@ without changing anything.`,
 			return err
 		}
 		look := func(ctx context.Context, c *client.Client) (app.Consequences, error) {
-			warnOfOverlaps(ctx, a, c, rule)
 			return app.ConsequencesOf(c.PreviewRetentionRule(ctx, rule))
 		}
 		return a.Deleting(ctx, dryRun, look, func() error { return setRule(ctx, a, rule) })
@@ -134,5 +131,5 @@ func parseAge(s string) (time.Duration, error) {
 	if err != nil || d < 0 || d > 0 && d < time.Second {
 		return 0, cli.Usagef("--age %q: must be off or a duration of at least 1s, such as 30d, 36h or 90m", s)
 	}
-	return d, nil
+	return d, flagvalue.CheckAge("age", s)
 }

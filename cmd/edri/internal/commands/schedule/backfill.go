@@ -1,8 +1,10 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,7 +14,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -29,7 +31,7 @@ it fires again, so no scheduled time is skipped. The schedule also keeps firing 
 
 The command returns at once. 'edri schedule show' shows the progress, and --stop stops a
 backfill.`,
-		Example: `  edri schedule backfill report --from 2026-03-01 --to 2026-03-31T23:59:59Z
+		Example: `  edri schedule backfill report --from 2026-03-01 --to 2026-03-31T23:59:59
   edri schedule backfill report --from 2d
   edri schedule backfill report --stop 1234`,
 		Args: cobra.ExactArgs(1),
@@ -37,17 +39,12 @@ backfill.`,
 			if stop != 0 {
 				return stopBackfill(ctx, a, args[0], stop)
 			}
-			now := time.Now()
 			if from == "" {
 				return cli.Usagef("--from is required")
 			}
-			first, err := flagvalue.ParseWhen("from", from, now)
+			_, _, err := parseRange(from, to, "")
 			if err != nil {
-				return err
-			}
-			last, err := flagvalue.ParseWhen("to", to, now)
-			if err != nil {
-				return err
+				return err // before anyone is asked
 			}
 			var options client.BackfillOptions
 			if overlap != "" {
@@ -56,11 +53,13 @@ backfill.`,
 				}
 			}
 			return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
-				a.Warn(warnings.DoubtfulTime, lastDayWarnings("to", to)...)
-				// A caller who cannot read the schedule may still backfill it.
-				if s, err := c.Schedule(ctx, args[0], client.Linearizable); err == nil {
-					a.Warn(warnings.DoubtfulTime, zoneWarnings("from", from, first, s.Spec.Zone)...)
-					a.Warn(warnings.DoubtfulTime, zoneWarnings("to", to, last, s.Spec.Zone)...)
+				zone, err := zoneOf(ctx, c, args[0], from, to)
+				if err != nil {
+					return err
+				}
+				first, last, err := parseRange(from, to, zone)
+				if err != nil {
+					return err
 				}
 				batch, err := c.BackfillWith(ctx, args[0], first, last, options)
 				if err != nil {
@@ -78,14 +77,39 @@ backfill.`,
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&from, "from", "", "start of the range: a time such as 2026-12-18 10:00, or how long ago, such as 1d (required)")
-	cmd.Flags().StringVar(&to, "to", "0s", "end of the range, in the format of --from")
+	cmd.Flags().StringVar(&from, "from", "", "start of the range: a time such as 2026-12-18 10:00 in the schedule's zone, or how long ago, such as 1d (required)")
+	cmd.Flags().StringVar(&to, "to", "0s", "end of the range, in the format of --from; a date needs a time")
 	cmd.Flags().StringVar(&overlap, "overlap", "", "buffer-all (one request or run at a time) or allow (no waiting); default buffer-all, or allow if that is the schedule's own policy")
 	cmd.Flags().Uint64Var(&stop, "stop", 0, "stop the backfill with this batch number; requests and runs that it has started continue")
 	for _, flag := range []string{"from", "to", "overlap"} {
 		cmd.MarkFlagsMutuallyExclusive("stop", flag)
 	}
 	return cmd
+}
+
+func parseRange(from, to, zone string) (first, last time.Time, err error) {
+	now := time.Now()
+	first, errFrom := flagvalue.ParseWhenIn("from", from, now, zone)
+	last, errTo := flagvalue.ParseWhenIn("to", to, now, zone)
+	return first, last, cmp.Or(errFrom, errTo, flagvalue.CheckUpperBound("to", to))
+}
+
+// zoneOf returns a schedule's zone if one of the times needs it. A caller who cannot read the schedule may backfill it
+// with other times.
+func zoneOf(ctx context.Context, c *client.Client, name string, times ...string) (string, error) {
+	isLocal := func(text string) bool {
+		inUTC, _ := event.ParsePast(text, time.Time{})
+		elsewhere, _ := event.ParsePastIn(text, time.Time{}, time.FixedZone("", 3600))
+		return !elsewhere.Equal(inUTC)
+	}
+	if !slices.ContainsFunc(times, isLocal) {
+		return "", nil
+	}
+	s, err := c.Schedule(ctx, name, client.Linearizable)
+	if event.CodeOf(err) == event.CodeDenied {
+		return "", fmt.Errorf("read the schedule's time zone: %w; give each time an offset, such as +01:00", err)
+	}
+	return s.Spec.Zone, err
 }
 
 func stopBackfill(ctx context.Context, a *app.App, name string, batch uint64) error {

@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -34,7 +32,7 @@ func (f *timesFlags) register(cmd *cobra.Command) {
 	flags.StringArrayVar(&s.ExcludeDates, "exclude-dates", nil, "day or days to skip, such as 2026-12-24 or 2026-12-24/2026-12-31; may be repeated")
 	flags.StringArrayVar(&s.ExcludeCron, "exclude-cron", nil, "cron expression for times to skip; may be repeated")
 	flags.StringVar(&f.start, "start", "", "do not fire before this time, in the format of --at")
-	flags.StringVar(&f.end, "end", "", "do not fire after this time, in the format of --at")
+	flags.StringVar(&f.end, "end", "", "do not fire after this time, in the format of --at; a date needs a time")
 	cmd.MarkFlagsMutuallyExclusive("cron", "every", "at")
 }
 
@@ -55,6 +53,9 @@ func (f *timesFlags) change(cmd *cobra.Command, s *client.ScheduleSpec) error {
 	}
 	if changed("exclude-cron") {
 		s.ExcludeCron = unlessEmpty(f.spec.ExcludeCron)
+	}
+	if err := flagvalue.CheckUpperBound("end", f.end); err != nil {
+		return err
 	}
 	now := time.Now()
 	for _, t := range []struct {
@@ -147,13 +148,11 @@ func (f *scheduleFlags) change(a *app.App, cmd *cobra.Command, s *client.Schedul
 	if err := f.changeAction(a, cmd, &s.Action); err != nil {
 		return err
 	}
-	a.Warn(warnings.IgnoredFlag, f.idle(cmd, s)...)
-	a.Warn(warnings.DoubtfulTime, lastDayWarnings("end", f.end)...)
-	return nil
+	return checkUsed(cmd, s)
 }
 
-// idle returns which flags have no effect beside the others.
-func (f *scheduleFlags) idle(cmd *cobra.Command, s *client.ScheduleSpec) (found []string) {
+// checkUsed refuses a flag that has no effect beside the others.
+func checkUsed(cmd *cobra.Command, s *client.ScheduleSpec) error {
 	for _, x := range []struct {
 		flag, of string
 		used     bool
@@ -163,10 +162,10 @@ func (f *scheduleFlags) idle(cmd *cobra.Command, s *client.ScheduleSpec) (found 
 		{"catch-up-window", "--catch-up last and all", s.CatchUp != client.CatchUpNone},
 	} {
 		if cmd.Flags().Changed(x.flag) && !x.used {
-			found = append(found, fmt.Sprintf("--%s has no effect: it applies only to %s", x.flag, x.of))
+			return cli.Usagef("--%s would have no effect: it applies only to %s", x.flag, x.of)
 		}
 	}
-	return found
+	return nil
 }
 
 // badFlag is the usage error of a value that the client refuses; its message begins with the
@@ -288,7 +287,7 @@ func (f *runFlags) register(cmd *cobra.Command) {
 }
 
 // parse returns the run that the flags describe, nil if they were not given. The run keeps the other settings of old,
-// which may be nil, unless the flags name a different workflow.
+// which may be nil.
 func (f *runFlags) parse(a *app.App, cmd *cobra.Command, old *workflows.Start) (*workflows.Start, error) {
 	changed := cmd.Flags().Changed
 	start := workflows.Start{Type: f.workflow}
@@ -297,6 +296,11 @@ func (f *runFlags) parse(a *app.App, cmd *cobra.Command, old *workflows.Start) (
 		return nil, nil
 	case old != nil && (f.workflow == "" || f.workflow == old.Type):
 		start = *old
+	case old != nil && (len(old.Input) > 0 && !changed("input") || old.ID != "" && !changed("run-id")):
+		return nil, cli.Usagef("the schedule's input or run id was meant for the workflow %s; give --input and --run-id again, or '' for none", old.Type)
+	case old != nil:
+		start = *old
+		start.Type, start.Version = f.workflow, 0
 	case f.workflow == "" && (f.id != "" || f.input != ""):
 		return nil, cli.Usagef("--run-id and --input need --start-workflow")
 	case f.workflow == "":

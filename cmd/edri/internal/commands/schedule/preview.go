@@ -42,7 +42,6 @@ func previewCommand(a *app.App) *cobra.Command {
 		if err := f.change(cmd, &spec); err != nil {
 			return err
 		}
-		a.Warn(warnings.DoubtfulTime, lastDayWarnings("end", f.end)...)
 		return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 			var times []time.Time
 			if len(args) == 1 {

@@ -69,7 +69,7 @@ are named after this command's flags, such as "ack-wait".`,
 					return err
 				}
 				a.Warn(warnings.DoubtfulSubscription, made.Warnings...)
-				a.Warn(warnings.TargetChanged, targetWarnings(before.Target, made.Target)...)
+				a.Warn(warnings.TargetChanged, makerWarnings(before.Target, made.Target)...)
 				return writeChanged(a, made, fmt.Sprintf("subscription %s begins %s", explain.Printable(made.Name), explain.PlaceText(made.Cursor)))
 			})
 		}),

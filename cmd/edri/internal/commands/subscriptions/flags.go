@@ -2,6 +2,7 @@ package subscriptions
 
 import (
 	"reflect"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -96,17 +97,17 @@ func (f *subscriptionFlags) parseFilter() (event.Filter, error) {
 	return event.Filter{All: all}, nil
 }
 
-// merge changes s as the flags say that were given; any flag of the filter replaces
-// all of it.
+// merge changes the settings of s that the given flags name.
 func (f *subscriptionFlags) merge(flags *pflag.FlagSet, s *event.Subscription) error {
 	given, err := f.parse(s.Name)
 	if err != nil {
 		return err
 	}
 	changed := flags.Changed("remove")
-	for _, flag := range []string{"filter", "type", "type-prefix", "source", "subject"} {
-		if flags.Changed(flag) {
-			s.Filter, changed = given.Filter, true
+	if slices.ContainsFunc([]string{"filter", "type", "type-prefix", "source", "subject"}, flags.Changed) {
+		changed = true
+		if s.Filter, err = mergeFilter(flags, s.Filter, given.Filter); err != nil {
+			return err
 		}
 	}
 	to := s.Fields()

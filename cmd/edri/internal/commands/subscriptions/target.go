@@ -55,16 +55,10 @@ func mergeTarget(flags *pflag.FlagSet, given event.Target, s *event.Subscription
 	return changed
 }
 
-// targetWarnings names the changes of a target that affect security and are easy to overlook.
-func targetWarnings(before, after *event.Target) (warnings []string) {
+// makerWarnings says if a subscription has come to act with another principal's permissions.
+func makerWarnings(before, after *event.Target) (warnings []string) {
 	if before == nil || after == nil {
 		return nil
-	}
-	if after.Push != "" && before.Secret != "" && after.Secret == "" {
-		warnings = append(warnings, "the push is no longer signed; to sign it again, give --secret "+before.Secret)
-	}
-	if after.Push != "" && before.Headers != "" && after.Headers == "" {
-		warnings = append(warnings, "the push no longer sends custom headers; to send them again, give --headers "+before.Headers)
 	}
 	if before.Maker != "" && after.Maker != "" && before.Maker != after.Maker {
 		warnings = append(warnings, "the subscription now acts with the permissions of "+after.Maker+

@@ -3,8 +3,10 @@ package subscriptions
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
@@ -21,8 +23,9 @@ func updateCommand(a *app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update NAME",
 		Short: "Change a subscription's filter or settings",
-		Long: `Change the given settings and keep the others. A new filter replaces the whole old one
-and applies to the events that the subscription has not reached yet. You can change the
+		Long: `Change the given settings and keep the others. --type and --type-prefix replace the
+selected types, --source and --subject their own conditions, and --filter the whole filter.
+A change applies to the events that the subscription has not reached yet. You can change the
 ordering key only while no event is pending. To lower the version number of the
 subscription's definition, give --force. Workers that declare the older version can then
 connect again.
@@ -63,16 +66,22 @@ then get more events. To remove such a condition, name it in --remove, as in --r
 			if err := change(&there.Subscription); err != nil {
 				return err
 			}
-			s, err := c.UpdateSubscription(ctx, there.Subscription, force)
+			s, err := c.UpdateSubscription(ctx, there.Subscription, force || removes(cmd.Flags()))
 			if err != nil {
 				return err
 			}
 			a.Warn(warnings.DoubtfulSubscription, s.Warnings...)
-			a.Warn(warnings.TargetChanged, targetWarnings(before, s.Target)...)
+			a.Warn(warnings.TargetChanged, makerWarnings(before, s.Target)...)
 			return writeChanged(a, s, fmt.Sprintf("subscription %s is changed", explain.Printable(s.Name)))
 		})
 	})
 	return cmd
+}
+
+// removes reports whether the flags may remove a condition or a secret on purpose. The node asks for force then, which
+// also allows a lower version.
+func removes(flags *pflag.FlagSet) bool {
+	return !flags.Changed("version") && slices.ContainsFunc([]string{"remove", "filter", "secret", "headers"}, flags.Changed)
 }
 
 // removeConditions removes the conditions that --remove names.

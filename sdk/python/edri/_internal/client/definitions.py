@@ -16,7 +16,6 @@ from ..checks.options import checked
 from ..operations.event_types import Types, type_names, type_of
 from ..values.duration import Seconds, in_seconds
 from ..warnings.warn import warn
-from ..warnings.warning_codes import TEXTS
 from .events import Base
 from .subscribe import Selection, Target, subscribe, target_settings
 
@@ -32,7 +31,7 @@ class DefiningCalls(Base):
         *,
         types: Types = (),
         type_prefix: str | Sequence[str] = (),
-        stream_prefix: str = "",
+        stream_prefix: str | None = None,
         start: Literal["first", "now"] | int | datetime | None = None,
         ordering_key: str = "",
         ack_wait: Seconds | None = None,
@@ -56,7 +55,8 @@ class DefiningCalls(Base):
         """Creates a subscription, or sets these settings of it. start applies only to a new one.
 
         Up to backoff, an option that is left out gets its default. From target on, it stays as it is.
-        where is a condition as in read, without relative times. edri.ANY removes a stored where, stream or filter.
+        where is a condition as in read, without relative times. edri.ANY removes stored types, where, stream, stream_prefix or filter.
+        The call is refused if it would remove a stored condition or a push's secret only by leaving it out.
 
         types: Selects the events that have one of these types.
         type_prefix: Also selects the events whose type starts with this prefix.
@@ -102,7 +102,7 @@ class DefiningCalls(Base):
             "version": version,
         }
         named = {
-            "streamPrefix": stream_prefix,
+            "streamPrefix": stream_prefix or "",
             "orderingKey": ordering_key,
             "ackWait": nanoseconds(ack_wait),
             "maxDeliver": max_deliver,
@@ -112,7 +112,7 @@ class DefiningCalls(Base):
         if target is not None:
             named.update(target_settings(target, ordering_key))
         first = _encode_first_event("first" if start is None and target is None else start)
-        selection = Selection(type_names(types), [prefix for prefix in type_names(type_prefix) if prefix], filter)
+        selection = Selection(type_names(types), [prefix for prefix in type_names(type_prefix) if prefix], filter, stream_prefix, types == [])
         await subscribe(self._transport, self._sessions, name, selection, named, first)
 
     async def unsubscribe(self, name: str) -> bool:
@@ -165,6 +165,7 @@ class DefiningCalls(Base):
         start: datetime | None = None,
         end: datetime | None = None,
         limit: int | None = None,
+        limit_counts: Literal["in_all", "from_now"] | None = None,
         overlap: Literal["skip", "buffer_one", "buffer_all", "cancel_other", "allow"] | None = None,
         catch_up: Literal["none", "last", "all"] | None = None,
         catch_up_cap: int | None = None,
@@ -182,7 +183,9 @@ class DefiningCalls(Base):
         jitter: Delays each action by up to this duration.
         start: The schedule does not fire before this time.
         end: The schedule does not fire after this time.
-        limit: The schedule stops after it has fired this many times. A changed limit counts from the change.
+        limit: The schedule stops after it has fired this many times.
+        limit_counts: Required to change the limit of a schedule that has fired. With `in_all` the limit includes the
+            fires so far, and with `from_now` it does not.
         overlap: What to do if the previous run or request has not ended: `skip` (the default), `buffer_one`,
             `buffer_all`, `cancel_other` or `allow`.
         catch_up: Which missed times still fire after an outage: `none`, `last` (the default) or `all`.
@@ -213,7 +216,8 @@ class DefiningCalls(Base):
             spec = {**was, **named, "action": _encode_action(action, self._source, was.get("action", {}))}
             try:
                 if found:
-                    await self._execute({"updateSchedule": {"name": name, "spec": spec, "revision": found["revision"]}})
+                    update = {"name": name, "spec": spec, "revision": found["revision"], "limitCounts": limit_counts and limit_counts.upper()}
+                    await self._execute({"updateSchedule": update})
                 else:
                     await self._execute({"createSchedule": {"name": name, "spec": spec}})
                 _warn_of_schedule(name, spec, found)
@@ -232,11 +236,13 @@ class DefiningCalls(Base):
         await self._execute({"pauseSchedule": {"name": name, "paused": paused, "note": note}})
 
     async def trigger_schedule(self, name: str) -> None:
-        """Fires a schedule now, also a paused one."""
+        """Fires a schedule now, also a paused one. Raises Error if its action fails."""
         result = await self._execute({"triggerSchedule": {"name": name}})
         reason = result["scheduleFired"].get("reason", "")
-        if reason not in ("", "buffered", "conditions do not hold"):
+        if reason in ("overlap", "buffer is full"):
             warn("schedule-not-fired", f"schedule {name} did not fire: {reason}")
+        elif reason not in ("", "buffered", "conditions do not hold"):
+            raise Error(reason, f"the action of schedule {name} has failed")
 
     async def delete_schedule(self, name: str) -> bool:
         """Deletes a schedule, and reports whether it existed."""
@@ -253,16 +259,9 @@ def _encode_first_event(start: str | int | datetime | None) -> Message | None:
 
 
 def _warn_of_schedule(name: str, spec: Message, before: Message) -> None:
-    """Warns of settings that probably make a schedule fire more or less often than intended."""
-    was = before.get("spec", {})
-    can_overlap = "start" in spec["action"] or "request" in spec["action"]
-    if can_overlap and spec.get("catchUp") == "ALL" and spec.get("overlap") not in ("BUFFER_ALL", "ALLOW"):
-        warn("catch-up-skipped", f"schedule {name}: {TEXTS['catch-up-skipped']}")
+    """Warns if a schedule will not fire."""
     limit = int(spec.get("limit", 0))
-    if limit and limit != int(was.get("limit", 0)):
-        if int(before.get("fired", 0)):
-            warn("schedule-limit-restarts", f"schedule {name}: new limit of {limit}: {TEXTS['schedule-limit-restarts']}")
-    elif limit and not int(before.get("left", 0)):
+    if limit and limit == int(before.get("spec", {}).get("limit", 0)) and not int(before.get("left", 0)):
         warn("schedule-ended", f"schedule {name} does not fire, because it has reached its limit: limit=0 removes the limit")
     if 0 < int(spec.get("end", 0)) < time.time_ns():
         warn("schedule-ended", f"schedule {name} does not fire, because its end has passed: give a later end")

@@ -297,8 +297,8 @@ def _query(
     start: int,
 ) -> Message:
     names = type_names(types)
-    for name in (stream, stream_prefix, type_prefix, *names):
+    for name in (stream, stream_prefix):
         if str(name).endswith("*"):
-            warn("literal-star", f"the * in {name!r} is not a wildcard: use stream_prefix or type_prefix, without the *")
+            warn("literal-star", f"the * in {name!r} is not a wildcard: use stream_prefix, without the *")
     named = {"stream": stream, "stream_prefix": stream_prefix, "type": names, "type_prefix": type_prefix}
     return {**named, "subject": subject, "correlation": correlation, "where": where, "from": start}

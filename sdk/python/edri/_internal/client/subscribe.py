@@ -56,6 +56,8 @@ class Selection:
     types: list[str]
     prefixes: list[str]
     filter: Mapping[str, Any] | None
+    stream_prefix: str | None
+    removes_types: bool
 
 
 class OrderingKeyBlocked(Error):
@@ -111,7 +113,9 @@ async def subscribe(
             break
         create = {"name": name, "config": config, "start": start, "ensure": bool(found)}
         try:
-            if needs_call:
+            if _removes_on_purpose(was, named, selection):
+                await sessions.commit([encode({"updateSubscription": {"name": name, "config": config, "force": True}})])
+            elif needs_call:
                 await transport.call("Subscriptions/Create", create)
             else:
                 await sessions.commit([encode({"createSubscription": create})])
@@ -152,6 +156,16 @@ async def subscribe(
             config[setting],
             setting,
         )
+
+
+def _removes_on_purpose(was: Message, named: Message, selection: Selection) -> bool:
+    """Reports whether the call names a removal, and leaves out nothing that the node would refuse to remove."""
+    replaces_filter = selection.filter is not None or selection.removes_types
+    removes = replaces_filter or "" in (selection.stream_prefix, named.get("where"), named.get("stream"))
+    omits_prefix = was.get("streamPrefix") and selection.stream_prefix is None
+    omits_types = '"type"' in was.get("filter", "") and not (replaces_filter or selection.types or selection.prefixes)
+    omits_secret = "target" in named and any(name in was.get("target", {}) and name not in named["target"] for name in ("secret", "headers"))
+    return bool(was) and removes and not (omits_prefix or omits_types or omits_secret)
 
 
 def _kept_selectors(config: Message, named: Message, selection: Selection) -> Iterator[str]:
