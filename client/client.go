@@ -64,8 +64,8 @@ func New(cfg Config) (*Client, error) {
 }
 
 // Close ends all calls and releases the connections. A commit that is in progress fails with
-// outcome_unknown. Closing twice is fine. Close does not stop a workflow worker, which tries to
-// connect until its own context ends.
+// outcome_unknown. Closing twice is fine. A workflow worker cancels its steps, and returns an error
+// that wraps ErrClosed.
 func (c *Client) Close() error {
 	c.pool.close()
 	c.cluster.Close()

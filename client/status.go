@@ -118,6 +118,9 @@ func (c *Client) Status(ctx context.Context) (status Status, err error) {
 // StatusOf asks one server for its status, without retries. url is one of Servers, or the URL of a
 // member.
 func (c *Client) StatusOf(ctx context.Context, url string) (Status, error) {
+	if c.cluster.Life.Err() != nil {
+		return Status{}, rpcerr.WithCause(event.Errorf(event.CodeUnavailable, "not sent"), ErrClosed)
+	}
 	n, err := c.cluster.Untracked(url)
 	if err != nil {
 		return Status{}, event.Errorf(event.CodeInvalid, "%v", err)

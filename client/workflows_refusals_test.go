@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"errors"
 	"math"
 	"testing"
 
@@ -74,5 +75,25 @@ func TestAStepIsRetriedOnlyIfItsRefusalMayPass(t *testing.T) {
 		if run.Paused == want.retried || want.retried && string(run.Result) != "2" {
 			t.Errorf("%s: paused %t, result %s, error %v; want a retry: %t", name, run.Paused, run.Result, run.Err, want.retried)
 		}
+	}
+}
+
+func TestClosingTheClientStopsItsWorker(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	ctx, observer := workerAt(t, servertest.Node(t, nil), workflows.Config{Name: "w"}, workflows.Define("idle", 1, func(workflows.Context, int) (int, error) { return 0, nil }))
+	c, err := client.New(client.Config{Servers: observer.Servers()})
+	succeeds(t, err)
+	closes := workflows.Define("closes", 1, workflows.NewStep("close", func(ctx context.Context, _ int) (int, error) {
+		_ = c.Close()
+		<-ctx.Done()
+		return 0, ctx.Err()
+	}).Do)
+	_, err = closes.Start(ctx, c, 0, workflows.StartOptions{})
+	succeeds(t, err)
+	runner, err := workflows.NewRunner(workflows.Config{}, closes)
+	succeeds(t, err)
+	if err := runner.Run(ctx, c); !errors.Is(err, client.ErrClosed) {
+		t.Errorf("Run has returned %v, want ErrClosed", err)
 	}
 }

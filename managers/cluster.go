@@ -84,7 +84,8 @@ type Consumer struct {
 	// Refused, if set, is called when the cluster refuses a settlement, for example for conflicting
 	// effects or a lost lease. Unless the error is already_acked, the event is redelivered to this
 	// or another member. If the member still has the lease, Consume sends a Nak with the error as
-	// its reason. After a conflict on a decider's stream, Consume instead calls Handle again, until
+	// its reason. It sends a Park instead if a retry could do work twice, which the errors exists and id_conflict
+	// prevent only for a while. After a conflict on a decider's stream, Consume instead calls Handle again, until
 	// Timeout has passed since the first call.
 	Refused func(d Delivery, err error)
 }
@@ -199,4 +200,7 @@ type Append struct {
 	// GeneratedID says that edri has derived the id from the handler's work. If that work is repeated, its delayed
 	// event must stay a duplicate, although its due time differs.
 	GeneratedID bool
+	// FailIfDuplicate refuses the commit with the error exists if the event is a duplicate. A workflow worker sets it if the
+	// step has chosen the id, and has other changes that a repeat would apply again.
+	FailIfDuplicate bool
 }

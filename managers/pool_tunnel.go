@@ -152,9 +152,6 @@ func (o *workerOutput) commit(c *workerCommit) error {
 		}
 		o.noteJump(c.Replies[i].N)
 	}
-	if effects.Len() == 0 && len(replies) == 0 {
-		o.tunnel.checkEmptyCommit(read)
-	}
 	return o.tunnel.commitThrough(read, effects, replies...)
 }
 

@@ -27,7 +27,7 @@ type RunChange struct {
 	// Signal is the name of the signal to send; empty: none.
 	Signal      string
 	SignalInput []byte // JSON
-	// PassSignal starts the next run with the signal if the existing run ends without reading it.
+	// PassSignal starts the next run with an unread signal after a cancel or a timeout too, and not only after a completion.
 	// It needs ID, Workflow and Signal, and no Cause.
 	PassSignal bool
 	// SameWorkflow refuses a start with a signal if the existing run belongs to another workflow. A client sets it.

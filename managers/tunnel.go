@@ -73,23 +73,25 @@ func (t *Tunnel[In, Out]) Kept() bool { return t.end.Kept() }
 // Receive yields the caller's messages, until the caller closes its direction. After a message that cannot
 // be decoded (invalid) the loop may go on. Any other error is the last.
 //
-// In a kept tunnel, pass a message's effects to Commit, because a retry loses what EffectsFrom(ctx) held.
+// In a kept tunnel, pass a message's effects to Commit. A retry would lose them in EffectsFrom(ctx), so Commit refuses that.
 func (t *Tunnel[In, Out]) Receive() iter.Seq2[In, error] {
 	return func(yield func(In, error) bool) {
-		t.checkEffects()
-		frames.ReceiveThen[In](t.end, t.markLateReplies)(yield)
-	}
-}
-
-func (s *served) markLateReplies() {
-	if s.end.MarkLateReplies() {
-		s.warnOfLateReplies()
+		t.beginReceive()
+		defer t.endReceive()
+		for message, err := range frames.Receive[In](t.end) {
+			t.endReceive()
+			if !yield(message, err) {
+				return
+			}
+			t.beginReceive()
+		}
 	}
 }
 
 // Next returns the caller's next message, or io.EOF after the last.
 func (t *Tunnel[In, Out]) Next() (In, error) {
-	t.markLateReplies()
+	t.beginReceive()
+	defer t.endReceive()
 	return frames.Next[In](t.end)
 }
 
@@ -97,7 +99,13 @@ func (t *Tunnel[In, Out]) Next() (In, error) {
 func (t *Tunnel[In, Out]) Received() uint64 { return t.end.Received() }
 
 // Send sends a message of up to 1 MiB. It waits only while earlier messages fill the window.
+//
+// In a kept tunnel, send a message's replies before its commit, or pass them to it. Send refuses a later reply, because
+// a retry could not repeat it. The tunnel is then given up, as after Reject.
 func (t *Tunnel[In, Out]) Send(message Out) error {
+	if err := t.guard.checkReply(); err != nil {
+		return err
+	}
 	return frames.Send(t.end, 0, message)
 }
 
@@ -125,8 +133,7 @@ func (t *Tunnel[In, Out]) Commit(effects Effects, out ...Out) (err error) {
 			return err
 		}
 	}
-	t.checkEffects()
-	return t.commitThrough(through, effects, out...)
+	return t.guardCommit(through, func() error { return t.commitThrough(through, effects, out...) })
 }
 
 // CommitThrough is Commit for a handler that reads ahead, or handles several messages at once. It marks only the
@@ -135,8 +142,7 @@ func (t *Tunnel[In, Out]) CommitThrough(number uint64, effects Effects, out ...O
 	if received := t.Received(); number > received {
 		return event.Errorf(event.CodeInvalid, "commit through message %d: the last message that the handler has received is %d", number, received)
 	}
-	t.checkEffects()
-	return t.commitThrough(number, effects, out...)
+	return t.guardCommit(number, func() error { return t.commitThrough(number, effects, out...) })
 }
 
 func (t *Tunnel[In, Out]) commitThrough(number uint64, effects Effects, out ...Out) error {

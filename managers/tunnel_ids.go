@@ -38,3 +38,9 @@ func commitName(place string, e *Effects) string {
 	}
 	return fmt.Sprintf("%.12x/", sha256.Sum256(b))
 }
+
+// warn logs each warning once for the subscription, because its cause is in the handler's code.
+func (s *served) warn(w warnings.Warning, message string) {
+	reporter := warnings.Reporter{Logger: s.run.cfg.Logger, Silence: s.run.cfg.Silence}
+	reporter.Once(s.run.cfg.Subscription.Name).Warn(w, message, s.run.fields(s.delivery)...)
+}

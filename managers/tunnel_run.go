@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/nilerror"
+	"github.com/edri-io/edri/internal/format/effecterr"
 	"github.com/edri-io/edri/internal/frames"
 )
 
@@ -26,7 +27,8 @@ type served struct {
 	source   string
 	encode   func(*Effects) ([][]byte, error)
 	last     Effects // what EffectsFrom returns; committed when the handler returns
-	tunnelWatch
+	run      *run
+	guard    retryGuard
 }
 
 // complete returns effects for frames.End, or nil if there are none.
@@ -133,6 +135,7 @@ func (r *run) serve(s *served, h tunnelHandler) {
 	s.run = r
 	ctx := context.WithValue(context.WithValue(s.end.Context(), deliveryKey{}, s.delivery), effectsKey{}, &s.last)
 	err := r.callTunnel(ctx, s, h)
+	err = cmp.Or(s.guard.refused(), err)
 	if err == nil || errors.Is(err, ErrSkip) {
 		last := s.last
 		if err != nil {
@@ -142,6 +145,9 @@ func (r *run) serve(s *served, h tunnelHandler) {
 		if effects, err = s.complete(endPlace, last); err == nil {
 			if err = s.end.Finish(frames.Ending{Verb: frames.Done}, effects); err == nil {
 				return
+			}
+			if effecterr.IsFinal(err) {
+				err = park(err)
 			}
 		}
 	}

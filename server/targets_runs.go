@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -41,6 +42,9 @@ func runOp(t *event.Target, d *managers.Delivery) ([]byte, error) {
 	id := runID(t.RunID, d)
 	if id == "" {
 		return nil, fmt.Errorf("the event has no run id at %s", t.RunID)
+	}
+	if strings.HasPrefix(t.RunID, "/") && pointer.IsCompound(d.Data, pointer.Parse(t.RunID)) {
+		return nil, fmt.Errorf("the run id at %s is an object or an array: point to a string or a number in it", t.RunID)
 	}
 	signal := &workflows.Signal{Name: t.Signal, Input: d.Data}
 	if t.StartWorkflow == "" {

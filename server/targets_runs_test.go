@@ -25,3 +25,12 @@ func TestTheDeliveryIsTheCauseOfATargetsRun(t *testing.T) {
 		}
 	}
 }
+
+func TestARunIDIsNoObjectOrArray(t *testing.T) {
+	for data, refused := range map[string]bool{`{"order":{"id":7}}`: true, `{"order":[7]}`: true, `{"order":"{7}"}`: false, `{"order":7}`: false} {
+		d := managers.Delivery{Recorded: event.Recorded{Event: event.Event{DataContentType: "application/json", Data: []byte(data)}}}
+		if _, err := runOp(&event.Target{StartWorkflow: "w", RunID: "/order"}, &d); (err != nil) != refused {
+			t.Errorf("%s: got %v, want a refusal: %v", data, err, refused)
+		}
+	}
+}

@@ -373,7 +373,7 @@ func TestEventsStartAndSignalRunsOnceAndInOrder(t *testing.T) {
 	g.emit("placed", `not JSON`)
 	g.awaitDead("placed", "no run id at /id", "no run id at /id", "not JSON")
 	again := ofType("again", "again", event.Target{StartWorkflow: "collect", RunID: "/id"})
-	again.MaxDeliver = 1
+	again.Backoff = []time.Duration{time.Hour} // the refusal is final, so there is no retry
 	g.subscribe(access.Admin, again)
 	g.emit("again", fmt.Sprintf(`{"id":%q}`, anyID))
 	g.awaitDead("again", "is under way")

@@ -1,10 +1,8 @@
 package server
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"log/slog"
 	"strings"
 	"testing"
 
@@ -18,12 +16,13 @@ func TestCommitsAndClosesOfKeptTunnels(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	for name, test := range map[string]func(tunneler){
-		"a loop marks nothing":              aLoopMarksNothing,
-		"an ignored refusal still fails":    anIgnoredRefusalFailsTheAttempt,
-		"a late reply is not taken back":    aLateReplyIsNotTakenBack,
-		"only a late reply is warned of":    onlyALateReplyIsWarnedOf,
-		"an abort cancels the handler":      anAbortCancelsTheHandler,
-		"close sends the whole input first": closeSendsTheWholeInput,
+		"a loop marks nothing":                   aLoopMarksNothing,
+		"an ignored refusal still fails":         anIgnoredRefusalFailsTheAttempt,
+		"a late reply is refused":                aLateReplyIsRefused,
+		"other messages may follow a commit":     otherMessagesMayFollowACommit,
+		"effects that would be lost are refused": effectsThatWouldBeLostAreRefused,
+		"an abort cancels the handler":           anAbortCancelsTheHandler,
+		"close sends the whole input first":      closeSendsTheWholeInput,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -64,45 +63,46 @@ func anIgnoredRefusalFailsTheAttempt(u tunneler) {
 	u.receives(c, "second")
 }
 
-func aLateReplyIsNotTakenBack(u tunneler) {
+// isGivenUp checks that a handler of one message ends its tunnel with a refusal.
+func isGivenUp(u tunneler, refusal string, handle func(context.Context, *textHandler)) {
 	c := u.open(u.serve(func(ctx context.Context, h *textHandler) error {
-		for m := range h.Receive() {
-			if m == "b" && isFirstAttempt(ctx) {
-				return errors.New("the first attempt fails")
-			}
-			if err := errors.Join(h.Commit(managers.Effects{}), h.Send(m)); err != nil {
-				return err
-			}
+		for range h.Receive() {
+			handle(ctx, h)
 		}
 		return nil
 	}), keptTunnel)
-	u.ok(errors.Join(c.Send("a"), c.Send("b"), c.CloseSend()))
-	u.receives(c, "a", "b")
+	u.ok(errors.Join(c.Send("a"), c.CloseSend()))
+	if m, err := c.Next(); err == nil || !strings.Contains(err.Error(), refusal) {
+		u.Errorf("got %q and %v, want an error with %q", m, err, refusal)
+	}
 }
 
-func onlyALateReplyIsWarnedOf(u tunneler) {
-	for _, late := range []bool{false, true} {
-		var logged bytes.Buffer
-		typ, cfg := newTunnelType[string, string](), managers.Config{Logger: slog.New(slog.NewTextHandler(&logged, nil))}
-		stop := serveTunnels(u, typ, cfg, func(_ context.Context, h *textHandler) error {
-			err := h.Send("hello")
-			for m := range h.Receive() {
-				if late {
-					err = errors.Join(err, h.Commit(managers.Effects{}), h.Send(m))
-				} else {
-					err = errors.Join(err, h.Commit(managers.Effects{}, m))
-				}
-			}
-			return errors.Join(err, h.Send("bye"))
-		})
-		c := u.open(typ, keptTunnel)
-		u.ok(errors.Join(c.Send("a"), c.CloseSend()))
-		u.receives(c, "hello", "a", "bye")
-		stop()
-		if strings.Contains(logged.String(), "tunnel-reply-after-commit") != late {
-			u.Errorf("the reply is late: %v, but the log has %q", late, &logged)
+func aLateReplyIsRefused(u tunneler) {
+	isGivenUp(u, "replies after it has committed", func(_ context.Context, h *textHandler) {
+		_ = h.Commit(managers.Effects{})
+		_ = h.Send("late")
+	})
+}
+
+func effectsThatWouldBeLostAreRefused(u tunneler) {
+	isGivenUp(u, "pass them to Commit", func(ctx context.Context, h *textHandler) {
+		managers.EffectsFrom(ctx).Emit("s", "booked", 1)
+		_ = h.Commit(managers.Effects{})
+	})
+}
+
+func otherMessagesMayFollowACommit(u tunneler) {
+	c := u.open(u.serve(func(_ context.Context, h *textHandler) error {
+		pushed := make(chan error, 1)
+		err := h.Send("hello")
+		for m := range h.Receive() {
+			err = errors.Join(err, h.Commit(managers.Effects{}, m))
+			go func() { pushed <- h.Send("news") }()
 		}
-	}
+		return errors.Join(err, <-pushed, h.Commit(managers.Effects{}), h.Send("bye"))
+	}), keptTunnel)
+	u.ok(errors.Join(c.Send("a"), c.CloseSend()))
+	u.receives(c, "hello", "a", "news", "bye")
 }
 
 func anAbortCancelsTheHandler(u tunneler) {

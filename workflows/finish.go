@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
@@ -27,7 +26,7 @@ func (c *continued) Error() string { return "continues as a new run" }
 // workflow's input type. An input of up to 956 KiB always fits.
 //
 // The registered compensations are dropped. To undo earlier work, the new run must call Compensate again. If you join
-// the special error with other errors, the run still continues, and the other errors are only logged.
+// the special error with other errors, the run is paused.
 func ContinueAsNew(in any) error { return &continued{input: in} }
 
 // ContinueAsVersion is ContinueAsNew with another version of the workflow's code. The value must have that
@@ -121,7 +120,9 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 	switch {
 	case next != nil:
 		if isJoined(err) && !m.replay.expects() {
-			warnings.Process().Warn(warnings.ContinuedDespiteError, "run continues as new despite an error", "run", m.run.ID, "error", err)
+			m.refuseCode(invalid("the workflow has returned ContinueAsNew joined with another error, which the next run would lose: "+
+				"handle that error, or return it alone: %v", err))
+			return
 		}
 		var input json.RawMessage
 		input, err = m.nextInput(next)

@@ -35,7 +35,7 @@ type StartOptions struct {
 	// Cause says why the run starts, and decides its effect ids; see Start.Cause. By default, the cause of
 	// a spawned run is the call that spawns it.
 	Cause string
-	// PassSignal gives Signal to the next run if the existing run ends without reading it. See Start.PassSignal.
+	// PassSignal gives Signal to the next run even if the existing run is canceled or times out. See Start.PassSignal.
 	PassSignal bool
 }
 

@@ -90,13 +90,24 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 // [ContinueAsNew]. Otherwise an update whose handler still waits at the run's end fails with
 // ErrorUnhandled. A handler must not call DrainUpdates, because the handler would wait for itself.
 //
-// Updates that arrive afterwards go to the run that continues this one. If the run ends in another way,
-// they fail with ErrorUnhandled. DrainUpdates returns an *Error if ctx is canceled first.
+// Later updates wait while the run has an open step, request or child. They go to the run that continues this one, or
+// fail with ErrorUnhandled if the run ends in another way. If the code goes on to wait only for a signal, an event or a
+// timer, the run accepts updates again. DrainUpdates returns an *Error if ctx is canceled first.
 func DrainUpdates(ctx Context) error {
 	m := ctx.s.m
 	m.enterChanging()
 	m.drainsUpdates = true
 	return Await(ctx, func() bool { return len(m.openUpdates) == 0 })
+}
+
+// defersUpdates reports whether a new update must wait for the next run, because this run is ending or may be about to.
+// The history has no deferred updates, so no replay depends on the result.
+func (m *machine) defersUpdates() bool {
+	if m.end != nil || m.settling.grace != nil {
+		return true
+	}
+	isWork := func(o *op) bool { return o.isOwed() || o.kind == opChild && o.awaited && !o.hasLost() }
+	return m.drainsUpdates && (len(m.openUpdates) > 0 || m.hasOp(isWork))
 }
 
 func (m *machine) query(name string, input json.RawMessage) (json.RawMessage, *Error) {
@@ -165,6 +176,7 @@ func unknownHandler[T any](what, name string, known map[string]T) *Error {
 
 // applyUpdate starts the handler of an update that was accepted.
 func (m *machine) applyUpdate(u UpdateReceived) {
+	m.drainsUpdates = false
 	m.openUpdates = append(m.openUpdates, u.ID)
 	if m.code != nil {
 		accepted := u // copy u, so that it does not escape to the heap for Go code

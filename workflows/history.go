@@ -29,7 +29,7 @@ const (
 	// KindWorkerLost says that the worker which had the run is gone. The attempt of each running step
 	// ends.
 	KindWorkerLost = "worker.lost" // the event's data has type Note
-	// KindRetryRequested lets the steps that blocked the run start again.
+	// KindRetryRequested lets the steps that blocked the run start again. It also wakes a run for an answer about its wait.
 	KindRetryRequested = "retry.requested" // the event's data has type Note
 	// KindStepResolved says that a person gave a step its result or its error.
 	KindStepResolved = "step.resolved" // the event's data has type StepResolved

@@ -97,7 +97,7 @@ func (h *host) work(ctx context.Context) error {
 			h.serve(ctx, s)
 			end()
 		case ctx.Err() != nil:
-		case isPermanent(err):
+		case isPermanent(err), h.gate == nil && isClosedClient(err): // an SDK must move to another host instead
 			return fmt.Errorf("work: %w", err)
 		default:
 			h.warn("cluster is not reached", err, "retry_in", pauses.Pause())
@@ -132,6 +132,12 @@ func isPermanent(err error) bool {
 		return true
 	}
 	return false
+}
+
+// isClosedClient reports whether err wraps client.ErrClosed.
+func isClosedClient(err error) bool {
+	var closed interface{ ClientIsClosed() }
+	return errors.As(err, &closed)
 }
 
 // connect opens a session with the leader, which lasts until the caller calls the returned function. The session

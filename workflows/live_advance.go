@@ -76,7 +76,6 @@ func (r *live) advance() *Advance {
 	a.Unread = m.unreadByName()
 	a.Signals = m.awaitedSignals()
 	r.reportUnfinished(a)
-	r.warnOfLostSignals(a)
 	r.locateOutputResult(a)
 	return a
 }

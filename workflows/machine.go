@@ -75,7 +75,7 @@ type machine struct {
 	queries     map[string]queryHandler
 	updates     map[string]updateHandler
 	openUpdates []string // ids of the accepted updates that have no answer yet
-	// drainsUpdates is true once the workflow's code accepts no more updates.
+	// drainsUpdates is true from a call of DrainUpdates until the run accepts an update again.
 	drainsUpdates bool
 	versions      map[string]int
 	undo          []func(Context) error

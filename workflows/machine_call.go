@@ -150,7 +150,7 @@ func (m *machine) giveLate(l late) bool {
 		return true
 	case m.halt != nil:
 		return !isNew
-	case isNew && (m.end != nil || m.drainsUpdates):
+	case isNew && m.defersUpdates():
 		// The cluster recognizes this exact message, and defers the update. If the run continues as new, the next
 		// run gets it.
 		m.out[l.record].Reject = &Error{Type: ErrorUnhandled, Message: "the run ended before it had an answer"}

@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	reasonPanic = "panic"
-	reasonStuck = "stuck"
+	reasonPanic   = "panic"
+	reasonStuck   = "stuck"
+	reasonInvalid = "invalid"
 )
 
 // fault is the reason why a run's code cannot continue, such as a panic.
@@ -42,6 +43,11 @@ func (m *machine) fail(f *fault) {
 	if m.co.current != nil {
 		runtime.Goexit()
 	}
+}
+
+// refuseCode pauses the run at a certain mistake of its code. Do not call it while the code repeats its history.
+func (m *machine) refuseCode(err *Error) {
+	m.fail(&fault{reason: reasonInvalid, details: Note{Reason: errortext.Cut(err.Message, maxMessage)}, err: err})
 }
 
 // stackDetails is the Block.Details for code that has panicked or is stuck.

@@ -84,7 +84,6 @@ func (m *machine) awaitOpenWork() {
 
 // beginGrace sets the timer that limits the wait for open work. Updates go to the next run from now on.
 func (m *machine) beginGrace() *op {
-	m.drainsUpdates = true
 	m.settling.grace = m.setTimer(&scope{m: m}, m.def.gracePeriod())
 	if m.settling.grace.done { // the run has reached a limit
 		m.listOverdueWork()

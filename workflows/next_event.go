@@ -43,6 +43,10 @@ func NextEvent(ctx Context, match Match) *Future[event.Recorded] {
 		o.resolve(nil, refusal(err))
 		return &Future[event.Recorded]{o}
 	}
+	if err := match.checkSelects(); err != nil && !m.replay.expects() {
+		m.refuseCode(invalid("the wait for %s cannot get the event that it means: %s", match.Type, event.AsError(err).Message))
+		return &Future[event.Recorded]{o}
+	}
 	record := AwaitRecord{Type: match.Type, StreamPrefix: match.StreamPrefix, Match: match.Values, Filter: match.Filter, After: match.After}
 	if m.rules() >= replayrules.Defaults07 {
 		m.identify(o, mustMarshal(record))
@@ -79,6 +83,14 @@ func (match *Match) check(recorded bool) error {
 		}
 	}
 	return err
+}
+
+// checkSelects rejects a valid match that cannot mean what it says, such as a type with a wildcard.
+func (match *Match) checkSelects() error {
+	if err := event.CheckSelectedType(match.Type, false); err != nil || match.Filter == nil {
+		return err
+	}
+	return match.Filter.CheckSelects()
 }
 
 // checkValueName rejects a key of Match.Values that no event can have.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // Channel receives the signals with one name. Signals are kept in order until the workflow's code receives
@@ -194,16 +194,11 @@ func (m *machine) noteLateReceiver(o *op) {
 	}
 }
 
-// warnOfLostSignals logs a warning if the run ends without having read the result of a late receiver.
-func (r *live) warnOfLostSignals(a *Advance) {
-	if !r.m.halted() || r.m.halt != nil || endOf(a) == nil {
-		return
-	}
-	for _, o := range r.m.unfinished.lateReceivers {
+// reportLostSignals lists the signals of late receivers whose results the workflow's code has not read.
+func (u *unfinishedWork) reportLostSignals(report *unfinishedWork) {
+	for _, o := range u.lateReceivers {
 		if o.lostRace && o.unreadSignal != "" {
-			r.h.cfg.reporter().Warn(warnings.SignalLostInRace, "a signal may be lost: a coroutine that lost a race received it, and the code never read "+
-				"the coroutine's result; pass the signal's Channel to First, or use ReceiveFor", "run", r.run.ID, "signal", o.unreadSignal)
-			return
+			report.add(unfinished.SignalLostInRace, o.unreadSignal, 1)
 		}
 	}
 }

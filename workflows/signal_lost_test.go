@@ -1,42 +1,38 @@
 package workflows_test
 
 import (
-	"bytes"
-	"log/slog"
-	"strings"
+	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
-func TestASignalThatOnlyALoserReceivesCausesAWarning(t *testing.T) {
-	t.Parallel()
-	for _, reads := range []bool{false, true} {
-		var logged bytes.Buffer
-		flow := flowOf("remind", func(ctx workflows.Context) (string, error) {
-			approval := workflows.Go(ctx, workflows.Signals[string](ctx, "approved").Receive)
-			_, _ = workflows.First(ctx, approval, workflows.After(ctx, time.Second))
-			_ = workflows.Sleep(ctx, time.Minute)
-			if reads {
-				return approval.Get(ctx)
-			}
-			return "", nil
-		})
-		synctest.Test(t, func(t *testing.T) {
-			w := &world{T: t, Cluster: workflowstest.NewCluster(), flows: []workflows.Defined{flow}}
-			w.cfg.Logger = slog.New(slog.NewTextHandler(&logged, nil))
-			w.work()
-			w.start("remind", "r", "")
-			time.Sleep(2 * time.Second)
-			w.succeeds(w.Signal("r", "approved", "yes"))
-			w.wait("r")
-			w.stop()
-		})
-		if strings.Contains(logged.String(), "a signal may be lost") == reads {
-			t.Errorf("the code reads the result: %t; the log is:\n%s", reads, &logged)
+func TestASignalThatOnlyALoserReceivesIsUnfinishedWork(t *testing.T) {
+	flow := workflows.Define("remind", 1, func(ctx workflows.Context, reads bool) (string, error) {
+		approval := workflows.Go(ctx, workflows.Signals[string](ctx, "approved").Receive)
+		_, _ = workflows.First(ctx, approval, workflows.After(ctx, time.Second))
+		_ = workflows.Sleep(ctx, time.Minute)
+		if reads {
+			return approval.Get(ctx)
 		}
-	}
+		return "", nil
+	})
+	inWorld(t, func(w *world) {
+		var last []workflows.Unfinished
+		w.OnAdvance(func(a *workflows.Advance) workflowstest.Fate {
+			last = a.Unfinished
+			return workflowstest.Fate{}
+		})
+		for id, want := range map[string][]workflows.Unfinished{"reads": nil, "ignores": {{Kind: "signal_lost_in_race", Name: "approved", Count: 1}}} {
+			w.start("remind", id, id == "reads")
+			time.Sleep(2 * time.Second)
+			w.succeeds(w.Signal(id, "approved", "yes"))
+			w.wait(id)
+			if !slices.Equal(last, want) {
+				w.Errorf("the run %s reports %v, want %v", id, last, want)
+			}
+		}
+	}, flow)
 }

@@ -35,8 +35,8 @@ type Start struct {
 	// Runs with the same cause, workflow and input give their steps the same EffectID, if their IDs are equal up to
 	// the first slash. A run without a cause gets new effect ids.
 	Cause string
-	// PassSignal prevents the loss of Signal if an existing run gets it and ends without reading it. The cluster
-	// then executes this start again, so that the next run gets the signal. PassSignal needs ConflictUse,
+	// If an existing run gets Signal and completes without reading it, the cluster executes this start again, so that
+	// the next run gets the signal. PassSignal does that after a cancel or a timeout too. It needs ConflictUse,
 	// ReuseAlways and no Cause.
 	PassSignal bool
 	// SameWorkflow makes ConflictUse fail with the code exists if the existing run belongs to another workflow. Clients

@@ -10,7 +10,6 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -282,36 +281,35 @@ type stepBlocked struct {
 
 const reasonStepFailed = "step failed"
 
-// With returns the same step with other options. They replace all of the step's options, so repeat the retry policy
-// and the queue to keep them. With logs a warning if it drops either. To drop them on purpose, call
-// With(StepOptions{}) first.
+// With returns the same step with other options. It keeps each option that is zero in options, also within Retry. To
+// remove options, call With(StepOptions{}) first, which removes them all.
 func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
-	spec := *s.spec
-	if !isZero(options) {
-		if isZero(options.Retry) && !isZero(spec.options.Retry) {
-			warnOfDropped(spec.name, "Retry")
-		}
-		if options.Queue == nil && spec.options.Queue != nil {
-			warnOfDropped(spec.name, "Queue")
-		}
+	if !reflect.ValueOf(options).IsZero() {
+		keepUnset(reflect.ValueOf(&options).Elem(), reflect.ValueOf(s.spec.options))
 	}
+	spec := *s.spec
 	spec.options = options
 	return Step[In, Out]{&spec}
 }
 
 // WithKey returns the same step with another key for the per-key limits of its queue.
 func (s Step[In, Out]) WithKey(key string) Step[In, Out] {
-	options := s.spec.options
-	options.Key = key
-	return s.With(options)
+	spec := *s.spec
+	spec.options.Key = key
+	return Step[In, Out]{&spec}
 }
 
-func warnOfDropped(step, option string) {
-	warnings.Process().Once(step, option).Warn(warnings.DroppedStepOption,
-		"Step.With replaces all options, and drops one that the step declares; repeat the option to keep it", "step", step, "option", option)
+// keepUnset gives the zero fields of a struct the values that they have in old.
+func keepUnset(given, old reflect.Value) {
+	for i := range given.NumField() {
+		switch field := given.Field(i); {
+		case field.Kind() == reflect.Struct:
+			keepUnset(field, old.Field(i))
+		case field.IsZero():
+			field.Set(old.Field(i))
+		}
+	}
 }
-
-func isZero(v any) bool { return reflect.ValueOf(v).IsZero() }
 
 type taskKey struct{}
 

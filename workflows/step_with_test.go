@@ -2,25 +2,25 @@ package workflows
 
 import (
 	"context"
-	"log/slog"
-	"strings"
+	"reflect"
 	"testing"
 )
 
-func TestWithWarnsOnceOfEachDroppedOption(t *testing.T) {
-	var logged strings.Builder
-	defer slog.SetDefault(slog.Default())
-	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
-	pay := NewStep("pay", func(context.Context, int) (int, error) { return 0, nil }, StepOptions{Retry: Retry{Attempts: 1}, Queue: &Queue{}})
-	pay.WithKey("k").With(StepOptions{}).With(StepOptions{StartToClose: 1})
-	if logged.Len() > 0 {
-		t.Fatalf("a deliberate change was warned of: %s", &logged)
-	}
-	pay.With(StepOptions{StartToClose: 1})
-	pay.With(StepOptions{StartToClose: 2})
-	for _, want := range []string{"step=pay option=Retry", "step=pay option=Queue"} {
-		if strings.Count(logged.String(), want) != 1 {
-			t.Errorf("want %q once in: %s", want, &logged)
+func TestWithKeepsTheOptionsThatItDoesNotName(t *testing.T) {
+	t.Parallel()
+	queue := &Queue{}
+	pay := NewStep("pay", func(context.Context, int) (int, error) { return 0, nil }, StepOptions{Retry: Retry{Attempts: 3}, Queue: queue, Key: "k"})
+	for name, c := range map[string]struct {
+		step Step[int, int]
+		want StepOptions
+	}{
+		"a timeout":      {pay.With(StepOptions{StartToClose: 1}), StepOptions{Retry: Retry{Attempts: 3}, Queue: queue, Key: "k", StartToClose: 1}},
+		"a backoff":      {pay.With(StepOptions{Retry: Retry{Initial: 1}}), StepOptions{Retry: Retry{Attempts: 3, Initial: 1}, Queue: queue, Key: "k"}},
+		"an empty key":   {pay.WithKey(""), StepOptions{Retry: Retry{Attempts: 3}, Queue: queue}},
+		"no options yet": {pay.With(StepOptions{}).With(StepOptions{StartToClose: 1}), StepOptions{StartToClose: 1}},
+	} {
+		if got := c.step.spec.options; !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}
 }

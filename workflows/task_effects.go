@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/effecterr"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/managers"
@@ -19,7 +21,7 @@ func hasEffects(e *managers.Effects) bool { return e.Len() > 0 }
 // refuse turns the result into a failure, because its effects cannot be committed.
 func (r *result) refuse(err *event.Error) {
 	details := refusalDetails{err.Code, err.Message}
-	r.lasting = isPermanentRefusal(err) || hasNoRunToStop(r.effects.Runs, err)
+	r.lasting = isPermanentRefusal(err) || effecterr.IsFinal(err) || hasNoRunToStop(r.effects.Runs, err)
 	r.conflicted = isDecidersConflict(r.effects.Appends, err)
 	r.out, r.effects = nil, managers.Effects{}
 	r.err = NewError(ErrorRefused, fmt.Sprintf("the effects of the step cannot be committed: %v", err), details)
@@ -48,8 +50,12 @@ func (t *task) complete() error {
 	for i := range e.Cancels {
 		e.Cancels[i].Source = cmp.Or(e.Cancels[i].Source, sourceOf(t.r.run.Type))
 	}
+	guardsDuplicates := changesBesideAppends(e)
 	for i := range e.Appends {
 		made := &e.Appends[i].Event
+		// A generated id is a duplicate only if a repair repeats the step on purpose, and a decider detects its own repeats.
+		_, isDecided := made.Extensions[event.AttrDecided]
+		e.Appends[i].FailIfDuplicate = guardsDuplicates && made.ID != "" && !isDecided
 		if made.ID == "" {
 			made.ID = t.ids.event(strconv.Itoa(i))
 		} else if t.r.run.Rules >= replayrules.Defaults07 {
@@ -84,6 +90,13 @@ func (t *task) complete() error {
 		}
 	}
 	return nil
+}
+
+// changesBesideAppends reports whether effects have a change that the cluster would apply again if it dropped one of their
+// events as a duplicate.
+func changesBesideAppends(e *managers.Effects) bool {
+	writesKey := slices.ContainsFunc(e.Keys, func(k managers.KeyChange) bool { return !k.CheckOnly })
+	return writesKey || len(e.Runs) > 0 || len(e.Cancels) > 0 || slices.ContainsFunc(e.Appends, managers.Append.IsDelayed)
 }
 
 // completeStart sets the default cause, ID and correlation of a run that the step's effects start.

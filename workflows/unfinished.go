@@ -13,8 +13,8 @@ type Unfinished struct {
 	// Kind says what was left undone. For example, compensation_owed means that a compensation is still due.
 	// docs/operate/workflows/unfinished-work.md explains the other kinds: compensating, compensation_failed,
 	// child_failure_unread, step_not_begun, step_failing, step_failure_unread, child_not_awaited, call_dropped,
-	// call_interrupted, call_open, branch_failure_unread, signal_dropped and cause_compensated.
-	// A later release may add kinds.
+	// call_interrupted, call_open, branch_failure_unread, signal_dropped, signal_lost_in_race and
+	// cause_compensated. A later release may add kinds.
 	Kind  string `json:"kind"`
 	Name  string `json:"name,omitempty"` // the name of the step or of the child's workflow, or the type of a branch's error, if known
 	Count uint64 `json:"count"`
@@ -33,7 +33,8 @@ var unfinishedTexts = map[string]struct{ subject, predicate string }{
 	unfinished.CallDropped:         {"call", "of earlier code may have taken effect, and the new code has not repeated it"},
 	unfinished.CallInterrupted:     {"call", "was interrupted, and may have taken effect"},
 	unfinished.CallOpen:            {"call", "has no result, and may take effect"},
-	unfinished.SignalDropped:       {"signal", "with pass_signal was neither read nor passed to another run"},
+	unfinished.SignalDropped:       {"signal", "that came with a start was neither read nor passed to another run"},
+	unfinished.SignalLostInRace:    {"signal", "was received by a coroutine that had lost a race, and the code has not read its result"},
 	unfinished.CauseCompensated:    {"run", "with the same cause has compensated, so a service may have dropped this run's steps as repeats"},
 }
 

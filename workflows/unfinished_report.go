@@ -192,6 +192,9 @@ func (r *live) reportUnfinished(a *Advance) {
 			report.add(unfinished.CallDropped, "", n)
 		}
 	}
+	if succeeds {
+		r.m.unfinished.reportLostSignals(&report)
+	}
 	if end == nil && r.m.hasCompensated() {
 		report.add(unfinished.Compensating, "", 1)
 	}

@@ -184,3 +184,36 @@ func TestTheGuidesTillCountsEachSale(t *testing.T) {
 		}
 	}, Till)
 }
+
+func TestARunThatGoesOnAfterADrainTakesUpdatesAgain(t *testing.T) {
+	save := workflows.NewStep("save", func(context.Context, int) (int, error) {
+		time.Sleep(time.Minute)
+		return 0, nil
+	})
+	add := workflows.NewUpdate[int, int]("add")
+	flow := workflows.Define("sum", 1, func(ctx workflows.Context, total int) (int, error) {
+		add.Handle(ctx, func(_ workflows.Context, n int) (int, error) {
+			total += n
+			return total, nil
+		}, nil)
+		if err := workflows.DrainUpdates(ctx); err != nil {
+			return 0, err
+		}
+		_, _ = save.Do(ctx, total)
+		saved := total
+		return saved, workflows.Sleep(ctx, time.Hour)
+	})
+	inWorld(t, func(w *world) {
+		w.start("sum", "r", 0)
+		time.Sleep(time.Second)
+		for _, want := range []int{1, 2} { // the first update comes during the step
+			if got, err := add.Send(w.Context(), w.Cluster, "r", 1); got != want || err != nil {
+				w.Errorf("got %d and %v, want %d", got, err, want)
+			}
+		}
+		w.crash()
+		if saved := completed[int](w, "r"); saved != 0 {
+			w.Errorf("an update has changed the total to %d during the step", saved)
+		}
+	}, flow)
+}

@@ -188,13 +188,6 @@ func (e *End) Marked() uint64 {
 	return e.commit.mark.Read
 }
 
-// SentAfterMark reports whether a kept tunnel's handler has sent messages that its last mark does not cover.
-func (e *End) SentAfterMark() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.cfg.Kept && e.out.sent.Bytes > e.commit.mark.Bytes
-}
-
 // Resumed reports whether a handler's attempt has begun after a mark.
 func (e *End) Resumed() bool {
 	e.mu.Lock()

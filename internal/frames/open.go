@@ -32,9 +32,8 @@ func (e *End) OnlyOpen() (uint64, error) {
 }
 
 // MarkLateReplies marks the output as final if this attempt has committed input, and no message is open. No retry
-// receives that input, so none would repeat the replies that have followed its commit. It reports whether there
-// are such replies.
-func (e *End) MarkLateReplies() bool {
+// receives that input, so none would repeat the replies that have followed its commit.
+func (e *End) MarkLateReplies() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	before := e.commit.mark
@@ -42,5 +41,4 @@ func (e *End) MarkLateReplies() bool {
 		e.commit.mark = e.markLocked(before.Read, &e.out.sent)
 		e.scheduleLocked()
 	}
-	return e.commit.mark.Bytes > before.Bytes
 }

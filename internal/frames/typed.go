@@ -119,10 +119,7 @@ func Next[T any](e *End) (value T, err error) {
 
 // Receive yields the messages as values. A message that cannot be decoded yields an error, and the loop may go on.
 // Any other error is the last.
-func Receive[T any](e *End) iter.Seq2[T, error] { return ReceiveThen[T](e, func() {}) }
-
-// ReceiveThen is like Receive, but calls handled when the loop asks for its next message.
-func ReceiveThen[T any](e *End, handled func()) iter.Seq2[T, error] {
+func Receive[T any](e *End) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for {
 			f, err := nextFor[T](e)
@@ -135,7 +132,6 @@ func ReceiveThen[T any](e *End, handled func()) iter.Seq2[T, error] {
 			if !yield(Decode[T](f)) {
 				return
 			}
-			handled()
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/effecterr"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -189,7 +190,13 @@ func (m *member) settle(s *subscription, p *pending, held *lease, settlement man
 		p.lease, p.reasons = nil, append(p.reasons, settlement.Reason)
 		c.buryLocked(s, p)
 	case managers.Ack:
-		if err := c.ackLocked(p, settlement.Effects); err != nil {
+		err := c.ackLocked(p, settlement.Effects)
+		if effecterr.IsFinal(err) {
+			p.lease, p.reasons = nil, append(p.reasons, err.Error())
+			c.buryLocked(s, p)
+			return err
+		}
+		if err != nil {
 			c.failLocked(s, p, err.Error(), 0)
 			return err
 		}

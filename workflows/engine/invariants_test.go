@@ -506,7 +506,7 @@ func (c *census) tableOfTimers() {
 		}
 	}
 	for timer, payload := range c.timers {
-		if bytes.IndexByte([]byte{runtimers.Close, runtimers.Match, runtimers.Stamped, runtimers.Void, runtimers.Queue, runtimers.Key, runtimers.DropKeys}, payload[0]) < 0 && !of[timer] {
+		if bytes.IndexByte([]byte{runtimers.Close, runtimers.Match, runtimers.Stamped, runtimers.Void, runtimers.Queue, runtimers.Key, runtimers.DropKeys, runtimers.Wake}, payload[0]) < 0 && !of[timer] {
 			c.Errorf("a timer is left over: %q", payload)
 		}
 	}

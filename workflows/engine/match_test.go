@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
@@ -268,5 +269,25 @@ func TestWaiterKeysAreTakenApart(t *testing.T) {
 		if _, _, _, ok := waits.SplitWaiter([]byte(bad)); ok {
 			t.Errorf("taken apart: %q", bad)
 		}
+	}
+}
+
+func TestAnAnswerWakesTheRunsThatWaitForItsEvent(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint32{feature.AnswersWakeRuns - 1, feature.AnswersWakeRuns} {
+		o := setupOfficeAt(t, level)
+		o.define("other", 1)
+		for _, id := range []string{"order/paid", "order/shipped", "other/paid"} {
+			workflow, typ, _ := strings.Cut(id, "/")
+			wait := ownRecord(workflows.KindEventAwaited, `{"seq":1}`)
+			wait.Do = &edriv1.RunRecord_AwaitEvent{AwaitEvent: &edriv1.AwaitRunEvent{Seq: 1, Type: typ}}
+			o.begin(&edriv1.StartRun{Id: id, Type: workflow})
+			o.mustStep(id, wait)
+		}
+		answer := &edriv1.AnswerChanges{Workflow: "order", Answers: []*edriv1.ChangeAnswer{{Name: "paid", Work: edriv1.ChangeAnswer_OTHER}}}
+		o.Must(&edriv1.Op{Op: &edriv1.Op_AnswerChanges{AnswerChanges: answer}})
+		o.ring()
+		equal(t, "the answered run is woken", o.inbox("order/paid") != "", level == feature.AnswersWakeRuns)
+		equal(t, "inputs of the other runs", o.inbox("order/shipped")+o.inbox("other/paid"), "")
 	}
 }

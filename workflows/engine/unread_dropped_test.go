@@ -2,9 +2,11 @@ package engine
 
 import (
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
 	"github.com/edri-io/edri/workflows/internal/unfinished"
@@ -111,5 +113,57 @@ func TestAPlainStartDoesNotStrandTheSignalsOfAFailedRun(t *testing.T) {
 			equal(t, "the failed run is listed", len(o.unresolved().Counts) > 0, c.isListed)
 			equal(t, "the new run has the signal", len(o.inbox("o-1")) > 0, c.passed)
 		})
+	}
+}
+
+func TestTheUnreadSignalOfAStartIsPassedOnOrListed(t *testing.T) {
+	t.Parallel()
+	const level = feature.SignalsOfStarts
+	for name, c := range map[string]struct {
+		level          uint32
+		start          *edriv1.StartRun
+		end            edriv1.RunStatus
+		passed, listed bool
+	}{
+		"completed":            {level, &edriv1.StartRun{}, edriv1.RunStatus_COMPLETED, true, false},
+		"at a low level":       {level - 1, &edriv1.StartRun{}, edriv1.RunStatus_COMPLETED, false, false},
+		"canceled":             {level, &edriv1.StartRun{}, edriv1.RunStatus_CANCELED, false, true},
+		"canceled, but passed": {level, &edriv1.StartRun{PassSignal: true}, edriv1.RunStatus_CANCELED, true, false},
+		"a chosen cause":       {level, &edriv1.StartRun{Cause: "invoice-7"}, edriv1.RunStatus_COMPLETED, false, true},
+		"a handler's cause":    {level, &edriv1.StartRun{Cause: "key/id/o-1"}, edriv1.RunStatus_COMPLETED, true, false},
+		"a single use":         {level, &edriv1.StartRun{Reuse: edriv1.StartRun_NEVER}, edriv1.RunStatus_COMPLETED, false, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := setupOfficeAt(t, c.level)
+			number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+			c.start.Id, c.start.Type = "o-1", "order"
+			c.start.Conflict, c.start.Signal = edriv1.StartRun_USE, &edriv1.RunSignal{Name: "edit", Input: "1"}
+			o.begin(c.start)
+			end := completeRecord("1")
+			if c.end == edriv1.RunStatus_CANCELED {
+				end = failedRecord(workflows.ErrorCanceled, "canceled")
+				end.Kind, end.GetEnd().Status = workflows.KindCanceled, c.end
+			}
+			o.Must(advanceRunOp(&edriv1.AdvanceRun{
+				Id: "o-1", Advance: 1, Nonce: 1, Unreceived: 1, Unread: []*edriv1.UnreadSignals{{Name: "edit", Count: 1}},
+				Records: []*edriv1.RunRecord{entryRecord(1), end},
+			}))
+			equal(t, "a new run has the signal", o.run("o-1").Number != number && o.inbox("o-1") != "", c.passed)
+			equal(t, "the signal is listed", len(rows.UnfinishedWork(o.detailsOf(number).Unfinished).Only(unfinished.SignalDropped)) > 0, c.listed)
+		})
+	}
+}
+
+func TestAStartDoesNotUseARunThatIsBeingCanceled(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint32]string{feature.LastingRuns: "exists", feature.LastingRuns - 1: ""} {
+		o := setupOfficeAt(t, level)
+		start := &edriv1.StartRun{Id: "o-1", Type: "order", Conflict: edriv1.StartRun_USE}
+		o.begin(start)
+		o.mustStep("o-1", timerRecord(1, time.Hour))
+		o.Must(&edriv1.Op{Op: &edriv1.Op_CancelRun{CancelRun: &edriv1.CancelRun{Id: "o-1"}}})
+		equal(t, "a plain start", o.Code(startRunOp(start)), want)
+		start.Signal, start.PassSignal = &edriv1.RunSignal{Name: "edit"}, true
+		o.begin(start)
 	}
 }

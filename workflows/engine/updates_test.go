@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
@@ -192,4 +193,25 @@ func TestRunsOfTheSecondLayoutGoOn(t *testing.T) {
 	equal(t, "the run", fmt.Sprintf("%+v", p.run("o-1")), want)
 	p.mustStep("o-1", entryRecord(3))
 	equal(t, "history", p.history("o-1", 0), "started update.accepted update.completed update.accepted signal.received")
+}
+
+func TestAnUpdateWithAKnownIDNeedsTheSameInput(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint32]string{feature.UpdateInputs: "id_conflict", feature.UpdateInputs - 1: ""} {
+		o := setupOfficeAt(t, level)
+		deposit := func(input string) *edriv1.Op {
+			op := updateRun("o-1", "order-7", "deposit", input)
+			op.GetUpdateRun().SameName = true
+			return op
+		}
+		o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+		o.Must(deposit("10"))
+		for _, run := range []string{"first", "next"} {
+			o.Must(deposit("10"))
+			equal(t, "other input for the "+run+" run", o.Code(deposit("25")), want)
+			end := continueRecord(&edriv1.StartRun{})
+			end.GetEnd().Insist = true
+			o.mustStep("o-1", end)
+		}
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	intwire "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -56,7 +57,11 @@ func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
 		return nil, err
 	}
 	if !a.IsDelayed() {
-		return EncodeAppend(a.Stream, a.Expected, &e)
+		op, err := EncodeAppend(a.Stream, a.Expected, &e)
+		if err != nil || !a.FailIfDuplicate {
+			return op, err
+		}
+		return withFailIfDuplicate(op), nil
 	}
 	named := *a
 	named.Event = e
@@ -65,6 +70,16 @@ func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
 		return nil, err
 	}
 	return EncodeOp(ops.AppendLater, later)
+}
+
+// withFailIfDuplicate sets the option fail_if_duplicate of an append, which is encoded as an element of Commit.ops.
+func withFailIfDuplicate(element []byte) []byte {
+	const commitOps, failIfDuplicate = 7, 5
+	return intwire.Rewrite(element, commitOps, func(op []byte) []byte {
+		return intwire.Rewrite(op, ops.Append, func(body []byte) []byte {
+			return intwire.Insert(body, failIfDuplicate, intwire.AppendBool(nil, failIfDuplicate, true))
+		})
+	})
 }
 
 func encodeKeyChange(k managers.KeyChange) ([]byte, error) {

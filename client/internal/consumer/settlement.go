@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/effecterr"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -188,7 +189,11 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 		if !d.refused && e.Code != event.CodeAlreadyAcked && e.Code != event.CodeStaleToken && !d.gone {
 			d.refused = true
 			m.held[d.Position] = d
-			m.queueLocked(d, managers.Settlement{Verb: managers.Nak, Reason: e.Error()}, nil)
+			failure := managers.Settlement{Verb: managers.Nak, Reason: e.Error()}
+			if effecterr.IsFinal(e) {
+				failure.Verb = managers.Park
+			}
+			m.queueLocked(d, failure, nil)
 		}
 	}
 	if progress {

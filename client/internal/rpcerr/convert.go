@@ -13,7 +13,14 @@ import (
 )
 
 // ErrClosed is the value of client.ErrClosed.
-var ErrClosed = errors.New("client is closed")
+var ErrClosed error = closedError{}
+
+type closedError struct{}
+
+func (closedError) Error() string { return "client is closed" }
+
+// ClientIsClosed tells package workflows, which cannot import the client, that no later call can succeed.
+func (closedError) ClientIsClosed() {}
 
 // From converts a Connect error to an *event.Error. Any failure to receive a response becomes unavailable.
 func From(err error) *event.Error {

@@ -20,6 +20,25 @@ func Parse(text string) []string {
 // escapes, all else as it is written; nil where it leads nowhere. Of a name that stands twice the last holds, as
 // for most readers of JSON.
 func At(data []byte, pointer []string) []byte {
+	data = encodedAt(data, pointer)
+	var s string
+	if len(data) > 0 && data[0] == '"' && json.Unmarshal(data, &s) == nil {
+		return []byte(s)
+	}
+	if !json.Valid(data) {
+		return nil
+	}
+	return data
+}
+
+// IsCompound reports whether a pointer leads to an object or an array.
+func IsCompound(data []byte, pointer []string) bool {
+	data = encodedAt(data, pointer)
+	return len(data) > 0 && (data[0] == '{' || data[0] == '[')
+}
+
+// encodedAt returns the value that a pointer leads to as it is written, or nil.
+func encodedAt(data []byte, pointer []string) []byte {
 	for _, name := range pointer {
 		data = bytes.TrimLeft(data, " \t\r\n")
 		if len(data) == 0 {
@@ -43,13 +62,5 @@ func At(data []byte, pointer []string) []byte {
 			return nil
 		}
 	}
-	data = bytes.TrimSpace(data)
-	var s string
-	if len(data) > 0 && data[0] == '"' && json.Unmarshal(data, &s) == nil {
-		return []byte(s)
-	}
-	if !json.Valid(data) {
-		return nil
-	}
-	return data
+	return bytes.TrimSpace(data)
 }

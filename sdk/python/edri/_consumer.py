@@ -18,7 +18,7 @@ from dataclasses import replace
 
 from ._internal.connection import traces as _traces
 from ._internal.connection.batcher import Batcher
-from ._internal.deliveries.conflicts import pause_after_conflict
+from ._internal.deliveries.conflicts import is_final, pause_after_conflict
 from ._internal.deliveries.effects import Delivery, encode_failure, log_failure
 from ._errors import Error, NoToken
 from ._internal.deliveries.effect_ids import Keys
@@ -153,6 +153,9 @@ class Consumer:
             try:
                 return await self._settle(lease, {}, effects)
             except Error as error:
+                if is_final(error):
+                    log_failure(lease.delivery, error)
+                    return await self._settle(lease, {**encode_failure(error), "verb": "PARK"}, [])
                 pause = pause_after_conflict(effects, error, time.monotonic() - began, self._timeout)
                 if pause is None or lease.delivery.lost.is_set():
                     raise

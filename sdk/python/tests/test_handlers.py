@@ -88,3 +88,9 @@ class Handlers(Case):
 
         self.handle_one(handle)
         self.assertIn("no invoice; caused by OSError: printer offline", str(self.first(1, "dead/" + self.name)[0].data))
+
+    def test_an_effect_with_a_used_id_is_not_retried(self):
+        self.client.subscribe(self.name, types=self.name, max_deliver=5)
+        self.client.append(self.name + "/out", edri.Event("booked", 1, id=self.name, source="/bank"))
+        self.handle_one(lambda d: [edri.Append(self.name + "/out", edri.Event("booked", 2, id=self.name, source="/bank"))])
+        self.assertIn("id_conflict", str(self.first(1, "dead/" + self.name)[0].data))

@@ -98,21 +98,19 @@ class Tunnels(AppCase):
         await first.close()
         self.assertEqual([e.data async for e in self.aio.read(self.name + "/out")], ["a", "b", "c"])
 
-    async def test_a_reply_after_a_commit_costs_no_later_reply(self):
-        async def confirm(_, tunnel):
-            async for message in tunnel:
-                if message == "b" and tunnel.delivery.attempt == 1:
-                    raise OSError("the handler fails")
+    async def test_another_task_may_send_after_a_commit(self):
+        async def push(_, tunnel):
+            async for _message in tunnel:
                 await tunnel.commit()
-                await tunnel.send(message)
+                news = asyncio.create_task(tunnel.send("news"))
+                await asyncio.sleep(0.01)
+            await news
 
-        await self.handle(confirm)
+        await self.handle(push)
         async with await self.aio.open_tunnel(self.event(), kept=True) as tunnel:
             await tunnel.send("a")
-            self.assertEqual(await tunnel.receive(), "a")
-            await tunnel.send("b")
             await tunnel.close_send()
-            self.assertEqual([m async for m in tunnel], ["b"])
+            self.assertEqual([m async for m in tunnel], ["news"])
 
     async def test_an_exception_leaves_a_kept_tunnel_open(self):
         async def collect(_, tunnel):
@@ -130,22 +128,17 @@ class Tunnels(AppCase):
             await again.close_send()
             self.assertEqual(await again.receive(), ["a", "b"])
 
-    async def test_a_reply_after_its_commit_is_warned_of(self):
+    async def test_a_reply_after_its_commit_is_refused(self):
         async def late(_, tunnel):
             async for message in tunnel:
                 await tunnel.commit()
                 await tunnel.send(message)
 
         await self.handle(late)
-        with self.assertLogs("edri", "WARNING") as logged:
-            async with await self.aio.open_tunnel(self.event(), kept=True) as tunnel:
-                await tunnel.send("a")
-                await tunnel.wait()
-            for _ in range(600):  # the host's log arrives by itself
-                if "tunnel-reply-after-commit" in str(logged.output):
-                    return
-                await asyncio.sleep(0.1)
-        self.fail(logged.output)
+        async with await self.aio.open_tunnel(self.event(), kept=True) as tunnel:
+            await tunnel.send("a")
+            with self.assertRaisesRegex(edri.Error, "replies after it has committed"):
+                await tunnel.receive()
 
     async def test_each_end_learns_that_the_other_has_failed(self):
         async def handler(order, tunnel):

@@ -5,7 +5,7 @@
 
 import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/promises";
 import { Batcher } from "./connection/batcher.js";
-import { pauseAfterConflict } from "./deliveries/conflicts.js";
+import { isFinal, pauseAfterConflict } from "./deliveries/conflicts.js";
 import { failure, handle, isDeliberate } from "./deliveries/effects.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { type Slot, Slots, stalled } from "./deliveries/slots.js";
@@ -117,6 +117,10 @@ export class Consumer<T> {
       try {
         return await this.#settle(held, effects);
       } catch (error) {
+        if (isFinal(error)) {
+          this.transport.warn(`edri: subscription ${this.subscription}: position ${held.position} becomes a dead letter`, error);
+          return await this.#settle({ ...held, ...failure(error), verb: "PARK" }, []);
+        }
         const pauseMs = pauseAfterConflict(effects, error, performance.now() - firstBegan, this.timeoutMs);
         if (pauseMs === undefined || lost.aborted) throw error;
         time.began = performance.now() + pauseMs;

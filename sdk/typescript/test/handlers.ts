@@ -149,22 +149,21 @@ test("a kept tunnel outlives an attempt and its caller", async (t) => {
   );
 });
 
-test("a reply after a commit costs no later reply", async (t) => {
+test("a reply after a commit is refused", async (t) => {
   const Chat = tunnelType<string, string>(t.name);
   const chat = handler(t.name, { backoffMs: [1] }).serve(Chat, async (tunnel) => {
     for await (const message of tunnel) {
-      if (message === "b" && tunnel.attempt === 1) throw new Error("a bug");
       await tunnel.commit();
-      await tunnel.send(message);
+      if (message === "late") await tunnel.send(message);
+      else void tunnel.send(message); // like another task's message, it does not hold up the loop
     }
   });
   await serve(t, chat);
   const tunnel = await t.client.openTunnel(Chat(), { kept: true });
   await tunnel.send("a");
   deepEqual(await take(tunnel, 1), ["a"]);
-  await tunnel.send("b");
-  await tunnel.closeSend();
-  deepEqual(await take(tunnel), ["b"]);
+  await tunnel.send("late");
+  await rejects(take(tunnel), { message: /replies after it has committed/ });
   await tunnel.close();
 });
 

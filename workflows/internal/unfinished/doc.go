@@ -20,6 +20,9 @@ const (
 	// BranchFailureUnread is any other failure that has ended a branch, and that the code had not read when the run
 	// succeeded. Its name is the error's type.
 	BranchFailureUnread = "branch_failure_unread"
+	// SignalLostInRace is a signal that a branch has received after it had lost a race. The code had not read the
+	// branch's result when the run succeeded.
+	SignalLostInRace = "signal_lost_in_race"
 	// StepNotBegun is a step that the code has called, and whose first attempt has not begun.
 	StepNotBegun = "step_not_begun"
 	// StepFailing is a step that waited for its next attempt when the run succeeded.
@@ -35,7 +38,7 @@ const (
 	FunctionFailed = "function_failed"
 	// CauseCompensated says that the run has the effect ids of a run that has compensated. Only apply reports it.
 	CauseCompensated = "cause_compensated"
-	// SignalDropped is a signal with pass_signal that the run has neither read nor passed on. Only apply reports it.
+	// SignalDropped is the signal of a start that the run has neither read nor passed on. Only apply reports it.
 	SignalDropped = "signal_dropped"
 )
 

@@ -1,4 +1,4 @@
-// When a consumer calls a handler again without counting an attempt. Go's package consumer has the same rule.
+// What a consumer does when the cluster refuses a handler's effects. Go's package consumer has the same rules.
 
 import { EdriError } from "../errors.js";
 import type { Message } from "../wire.js";
@@ -13,4 +13,11 @@ export function pauseAfterConflict(effects: readonly Message[], refusal: unknown
   if (refusal.violations.get(first)?.code !== "revision_conflict") return undefined;
   if (!effects[first - 1]?.append?.event.attributes.edridecided) return undefined;
   return Math.random() * Math.min(Math.max(elapsedMs, firstPauseMs), longestPauseMs, timeoutMs - elapsedMs);
+}
+
+/** Reports whether a retry could outlast the refusal, and then do the work twice, such as start a second run. */
+export function isFinal(refusal: unknown): boolean {
+  if (!(refusal instanceof EdriError)) return false;
+  const codes = [refusal, ...refusal.violations.values()].map((error) => error.code);
+  return (codes.includes("exists") || codes.includes("id_conflict")) && !codes.includes("revision_conflict");
 }

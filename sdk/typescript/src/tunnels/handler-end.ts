@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { check, type Defined, type Messages, parse } from "../operations/event-types.js";
-import { EdriError, Problem } from "../errors.js";
+import { EdriError, Problem, Reject } from "../errors.js";
 import type { ServedConversation, TunnelCommitOptions } from "../handlers/definitions.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import type { Judge } from "../warnings/judge.js";
@@ -14,6 +14,9 @@ import type { Write } from "../workflows/definitions.js";
 import { Writes } from "../host/effects.js";
 
 const firstWindow = 65_536;
+// How long a send after a commit waits for the handler to ask for its next message. If the handler does, then another
+// task is sending, and its message is no reply.
+const lateReplyMs = 1000;
 const commitOptions = is.shape<TunnelCommitOptions>({
   replies: is.optional(is.suchThat("an array of messages", Array.isArray)),
   through: is.optional(is.integer),
@@ -42,6 +45,10 @@ export class HandlerTunnel implements ServedConversation {
   received = 0;
   #receivedBefore = 0;
   #committed = { read: 0, next: 0 };
+  /** The handler has received a message, and has not asked for the next one. */
+  #handling = false;
+  /** A commit covers the message that the handler is handling. */
+  #replyIsLate = false;
   #window = firstWindow;
   /** The number of the next frame, and the last frame that the caller had when this attempt began. */
   #next: number;
@@ -96,6 +103,7 @@ export class HandlerTunnel implements ServedConversation {
       }
       this.#receivedBefore = this.received;
       this.received = n;
+      this.#handling = true;
       yield message;
       await this.#commitLateReplies();
     }
@@ -103,7 +111,9 @@ export class HandlerTunnel implements ServedConversation {
 
   async send(message: unknown): Promise<void> {
     const line = checkLine(toJSON({ frame: { id: this.id, n: this.#next++, ...contentOf(message) } }));
+    const lateFor = this.#replyIsLate ? this.received : undefined;
     return this.#enqueue(async () => {
+      if (lateFor !== undefined) await this.#checkReply(lateFor);
       await check(this.#messages.output, message, "the message");
       return line;
     });
@@ -129,6 +139,7 @@ export class HandlerTunnel implements ServedConversation {
     }
     const read = through ?? (this.kept ? this.received : this.#read);
     const frames = this.#numbered(replies);
+    if (this.kept && this.#handling && read > this.#committed.read && read === this.received) this.#replyIsLate = true;
     this.#committed = { read: Math.max(read, this.#committed.read), next: this.#next };
     return this.#enqueue(async () => {
       for (const reply of replies) await check(this.#messages.output, reply, "the reply");
@@ -158,8 +169,25 @@ export class HandlerTunnel implements ServedConversation {
 
   /** A retry does not get committed input, so it would never repeat the replies that have followed that commit. */
   async #commitLateReplies(): Promise<void> {
+    this.#handling = false;
+    this.#replyIsLate = false;
+    this.wake();
     const { read, next } = this.#committed;
     if (this.kept && read > 0 && read === this.#read && next < this.#next) await this.commit();
+  }
+
+  /** Refuses a reply to a committed message, unless the handler soon asks for the next message. */
+  async #checkReply(message: number): Promise<void> {
+    const hasAsked = () => !this.#replyIsLate || this.received !== message;
+    let isOver = false;
+    const timer = setTimeout(() => {
+      isOver = true;
+      this.wake();
+    }, lateReplyMs);
+    await this.#until(() => isOver || hasAsked()).finally(() => clearTimeout(timer));
+    if (hasAsked()) return;
+    const cause = "the handler replies after it has committed the message, and a retry could not repeat that reply";
+    throw new Reject(`${cause}: send it before the commit, or pass it to the commit in replies`);
   }
 
   #enqueue(make: () => Promise<string>): Promise<void> {

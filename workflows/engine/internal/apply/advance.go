@@ -77,6 +77,9 @@ func (x *execution) advanceRun(o runop.Advance) ([]byte, error) {
 			return nil, err
 		}
 	}
+	if err := offerDeferredUpdates(x.tx, r, &o); err != nil {
+		return nil, err
+	}
 	if o.Block != nil && r.Status == rows.StatusRunning {
 		err = x.block(r, o.Block.Reason, o.Block.Details)
 	}

@@ -26,7 +26,8 @@ import (
 const maxAnsweredRanges = 200
 
 // answerChanges executes answer_changes. If the workflow has too many answers, it forgets the oldest.
-func answerChanges(tx *core.Tx, o runop.Answers) ([]byte, error) {
+func (x *execution) answerChanges(o runop.Answers) ([]byte, error) {
+	tx := x.tx
 	d, err := definitions.ResolveVersion(tx, &runop.Start{Type: o.Type})
 	if err != nil {
 		return nil, err
@@ -42,8 +43,12 @@ func answerChanges(tx *core.Tx, o runop.Answers) ([]byte, error) {
 		if given.Work == runop.WorkSame {
 			a.SameAs = cmp.Or(string(given.RenamedTo), a.Name)
 		}
-		if given.Work != runop.WorkUnknown {
-			answers = append(answers, a)
+		if given.Work == runop.WorkUnknown {
+			continue
+		}
+		answers = append(answers, a)
+		if err := x.wakeAnswered(o.Type, given.Name); err != nil {
+			return nil, err
 		}
 	}
 	tx.Put(rows.NameKey(rows.KindAnswers, o.Type), rows.AnswersRow(answers[max(0, len(answers)-runop.MaxAnswers):]))

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -9,6 +10,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // An update is executed only once in a chain of runs, whichever run receives it. A chain is a run together with the
@@ -45,6 +47,31 @@ func deferredUpdates(tx *core.Tx, r *rows.Run) ([][]byte, error) {
 		return nil, nil
 	}
 	return rows.KeysIn(tx, rows.PairKey(rows.KindEntry, r.Number, 0), rows.PairKey(rows.KindEntry, r.Number, r.Read+1), int(r.Mail))
+}
+
+// offerDeferredUpdates makes a run's deferred updates pending again, if the run has made progress and now only waits. Its
+// code may have gone on after DrainUpdates. Otherwise the worker defers the updates again, which is no progress.
+func offerDeferredUpdates(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
+	isProgress := func(record runop.Record) bool {
+		return len(record.Reject) == 0 && string(record.Kind) != workflows.KindCalled
+	}
+	waits := r.Status == rows.StatusRunning && !o.Busy && o.Block == nil && len(o.Carry) == 0
+	if !waits || tx.Feature() < feature.UpdatesAfterDrain || !slices.ContainsFunc(o.Records, isProgress) {
+		return nil
+	}
+	keys, err := deferredUpdates(tx, r)
+	if err != nil {
+		return err
+	}
+	for _, key := range keys {
+		e, err := rows.ReadEntry(tx, key)
+		if err != nil {
+			return err
+		}
+		rows.Enter(tx, r, e)
+		tx.Delete(key)
+	}
+	return nil
 }
 
 // AnsweredKey returns the key of the row that says which run of a chain has answered an update (row 'U'). A chain is a

@@ -204,7 +204,7 @@ func (x *execution) continueAs(r *rows.Run, c runop.EndRun, ahead rows.Carry, mo
 		}
 		rows.Enter(x.tx, next, e)
 		if id, ok := updateID(&e); ok {
-			openUpdate(x.tx, next, id, jsonread.TextIn(e.Data, "name"))
+			openUpdate(x.tx, next, id, describeUpdate(x.tx, e.Data))
 		}
 	}
 	return next, nil

@@ -6,11 +6,9 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
-	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
@@ -59,79 +57,6 @@ func (x *execution) signal(o runop.SignalRun) ([]byte, error) {
 		return nil, err
 	}
 	return changed(r), sendSignal(x.tx, r, o.Signal, nil)
-}
-
-// update executes update_run. If the run or a predecessor has already received an update with this id, nothing changes.
-func (x *execution) update(o runop.Update) ([]byte, error) {
-	r, err := x.find(o.Target)
-	if err != nil {
-		return nil, err
-	}
-	key := rows.UpdateKey(r.Number, o.UpdateID)
-	if row, err := x.tx.Get(key); row != nil || err != nil {
-		return changed(r), cmp.Or(err, checkUpdateName(x.tx, r.Number, &o))
-	}
-	if number, err := answeredBefore(x.tx, r, o.UpdateID); number != 0 || err != nil {
-		return changed(&rows.Run{Number: number}), cmp.Or(err, checkUpdateName(x.tx, number, &o))
-	}
-	if r, err = x.running(o.Target); err != nil {
-		return nil, err
-	}
-	switch {
-	case r.Updates >= limits.MaxUpdates:
-		return nil, event.Errorf(event.CodeQuotaExceeded, "run %s has taken %d updates, the most there may be: let it continue as new", r.Name(), r.Updates)
-	case r.Answers >= limits.MaxAnswerBytes:
-		return nil, event.Errorf(event.CodeQuotaExceeded, "run %s keeps answers to updates of %d bytes, and takes no more from %d on: let it continue as new", r.Name(), r.Answers, limits.MaxAnswerBytes)
-	}
-	var data jsonwrite.Object
-	data.Text("id", o.UpdateID).Text("name", o.Name).JSON("input", o.Input)
-	if err := deliverMail(x.tx, x.tx.Actor(), r, workflows.KindUpdate, data.Done()); err != nil {
-		return nil, err
-	}
-	openUpdate(x.tx, r, o.UpdateID, string(o.Name))
-	return changed(r), nil
-}
-
-// checkUpdateName applies the option same_name to an update whose id a run has already received.
-func checkUpdateName(tx *core.Tx, number uint64, o *runop.Update) error {
-	row, err := tx.Get(rows.UpdateKey(number, o.UpdateID))
-	if !o.SameName || row == nil || err != nil {
-		return err
-	}
-	first, err := rows.ParseUpdate(row)
-	if err != nil || first.Name == "" || first.Name == string(o.Name) {
-		return err
-	}
-	return event.Errorf(event.CodeIDConflict, "update %s has the id %q, which belongs to the update %s: give each update its own id", o.Name, o.UpdateID, first.Name)
-}
-
-// openUpdate records that an update is waiting for its answer.
-func openUpdate(tx *core.Tx, r *rows.Run, id []byte, name string) {
-	if tx.Feature() < feature.UpdateNames {
-		name = ""
-	}
-	r.Dirty = true
-	r.Set(rows.FlagUpdated, true)
-	r.Updates++
-	tx.Put(rows.UpdateKey(r.Number, id), (&rows.Update{Name: name}).Append(nil))
-}
-
-// answerUpdate stores the answer to an update, unless the update is unknown or already has an answer.
-func answerUpdate(tx *core.Tx, r *rows.Run, id []byte, o rows.Outcome) error {
-	key := rows.UpdateKey(r.Number, id)
-	row, err := tx.Get(key)
-	if row == nil || err != nil {
-		return err
-	}
-	u, err := rows.ParseUpdate(row)
-	if err != nil || u.Done {
-		return err
-	}
-	r.Dirty = true
-	r.Answers += o.Size()
-	tx.Put(key, (&rows.Update{Done: true, Name: u.Name, Outcome: o}).Append(nil))
-	tx.Note(note.Update{Number: r.Number})
-	return nil
 }
 
 // lose executes lose_runs, which tells runs that their workers are gone. It skips runs that have committed progress

@@ -49,11 +49,11 @@ func passUpdates(tx *core.Tx, r, next *rows.Run, d *runop.Decisions) error {
 		}
 		switch id := key[len(lo):]; {
 		case slices.Contains(d.Reopened, string(id)):
-			openUpdate(tx, next, id, u.Name)
+			openUpdate(tx, next, id, u)
 		case slices.Contains(d.Dropped, string(id)), !u.Done, bytes.Equal(u.Failure, neverAccepted):
 			// Do not copy this update, so that its caller can send it again.
 		default:
-			openUpdate(tx, next, id, u.Name)
+			openUpdate(tx, next, id, u)
 			if err := answerUpdate(tx, next, id, u.Outcome); err != nil {
 				return err
 			}

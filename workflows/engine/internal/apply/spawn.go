@@ -27,7 +27,7 @@ func keepSpawns(tx *core.Tx, r *rows.Run, spawns []byte) {
 
 // spawn starts an independent run on behalf of r. The new run is not a child of r.
 func (x *execution) spawn(r *rows.Run, seq uint64, o runop.Start) (*rows.Run, error) {
-	if o.Kept != nil && x.tx.Feature() >= feature.SpawnsPassSignals {
+	if unread.IsTracked(x.tx, &o) && x.tx.Feature() >= feature.SpawnsPassSignals {
 		if err := unread.KeepInherited(x.tx, r, &o); err != nil {
 			return nil, err
 		}
@@ -35,7 +35,7 @@ func (x *execution) spawn(r *rows.Run, seq uint64, o runop.Start) (*rows.Run, er
 			return nil, err
 		}
 	}
-	other, _, refusal := x.start(o, origin{granted: x.tx.Granted(), sender: r, seq: seq})
+	other, _, refusal := x.start(o, origin{granted: x.tx.Granted(), sender: r, seq: seq, needsLastingRun: r.Marked(rows.MarkRules7)})
 	taken := event.CodeOf(refusal) == event.CodeExists && other != nil && string(other.Type) == string(o.Type)
 	if !r.Marked(rows.MarkRetried) || refusal != nil && !taken {
 		return other, refusal
@@ -47,10 +47,4 @@ func (x *execution) spawn(r *rows.Run, seq uint64, o runop.Start) (*rows.Run, er
 	}
 	x.tx.Delete(key)
 	return other, nil
-}
-
-// needsLastingRun reports whether a start must not use a run that is being canceled. A client gets a warning instead,
-// which workflow code cannot get. A start with pass_signal loses nothing, because its signal starts the next run.
-func needsLastingRun(o *runop.Start, spawner *rows.Run) bool {
-	return spawner != nil && spawner.Marked(rows.MarkRules7) && o.Kept == nil
 }

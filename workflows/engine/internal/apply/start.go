@@ -52,6 +52,8 @@ type origin struct {
 	accepted bool
 	// once is true if the start returns an ended run whose id may not be used again, instead of failing.
 	once bool
+	// needsLastingRun is true if the start must not use a run that is being canceled.
+	needsLastingRun bool
 }
 
 // prefetchStart prefetches the two rows that a start looks up by the run's id. All other rows use the run's number.
@@ -65,14 +67,17 @@ func (x *execution) startOp(o runop.Start) ([]byte, error) {
 	if err := x.startAfterFailure(&o); err != nil {
 		return nil, err
 	}
-	r, byThis, err := x.start(o, origin{granted: x.tx.Granted(), once: startsOnce(x.tx, &o)})
+	from := origin{granted: x.tx.Granted(), once: startsOnce(x.tx, &o)}
+	acceptsEndedRun := from.once && o.Reuse == runop.ReuseNever
+	from.needsLastingRun = !acceptsEndedRun && x.tx.Feature() >= feature.LastingRuns
+	r, byThis, err := x.start(o, from)
 	if err != nil {
 		return nil, err
 	}
 	if byThis && r.Marked(rows.MarkUnfinished) {
 		return startedWithWarning(r.Number, true, failures.CompensatedWarning), nil
 	}
-	if !byThis && r.Status == rows.StatusRunning && x.tx.Feature() >= feature.KeepFailures {
+	if !byThis && r.Status == rows.StatusRunning && x.tx.Feature() >= feature.KeepFailures && x.tx.Feature() < feature.LastingRuns {
 		if warning := warningOfUse(&o, r); warning != "" {
 			return startedWithWarning(r.Number, false, warning), nil
 		}
@@ -88,18 +93,6 @@ var workOps = []uint32{ops.Settle, ops.AdvanceRun, ops.WriteTunnel, ops.CloseTun
 func startsOnce(tx *core.Tx, o *runop.Start) bool {
 	return o.Conflict == runop.ConflictUse && o.Signal == nil && tx.Feature() >= feature.StartOnce &&
 		slices.ContainsFunc(workOps, func(op uint32) bool { return tx.Beside(op) != nil })
-}
-
-// warningOfUse returns a warning if a start gets an open run that will not do the requested work.
-func warningOfUse(o *runop.Start, open *rows.Run) string {
-	switch {
-	case string(open.Type) != string(o.Type):
-		return "the open run with this id belongs to another workflow, so " + string(o.Type) +
-			" was not started. All workflows share their run ids: give each workflow its own prefix"
-	case open.Is(rows.FlagCanceling):
-		return "the open run with this id is being canceled, and no new run was started. Start again when it has ended"
-	}
-	return ""
 }
 
 // start starts a run, unless an existing run with the same id prevents that. byThis is true if this call has created
@@ -188,11 +181,16 @@ func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.R
 	case o.Conflict == runop.ConflictUse && o.SameWorkflow && string(other.Type) != string(o.Type):
 		return false, event.Errorf(event.CodeExists,
 			"run %s is under way, and belongs to another workflow than %s. All workflows share their run ids: give each workflow its own prefix", other.Name(), o.Type)
-	case o.Conflict == runop.ConflictUse && (other.Is(rows.FlagCanceling) || other.Marked(rows.MarkOverdue)) && needsLastingRun(o, from.sender):
-		return false, event.Errorf(event.CodeExists, "run %s is being canceled: spawn again when it has ended, or use another id", other.Name())
+	case o.Conflict == runop.ConflictUse && (other.Is(rows.FlagCanceling) || other.Marked(rows.MarkOverdue)) && from.needsLastingRun && !o.PassSignal:
+		// A start with pass_signal loses nothing, because its signal starts the next run.
+		verb := "start"
+		if from.sender != nil {
+			verb = "spawn"
+		}
+		return false, event.Errorf(event.CodeExists, "run %s is being canceled: %s again when it has ended, or use another id", other.Name(), verb)
 	case o.Conflict == runop.ConflictUse && from.parent == nil:
 		if o.Signal != nil {
-			err = sendSignal(x.tx, other, o.Signal, o.KeptFor(other))
+			err = sendSignal(x.tx, other, o.Signal, unread.StartToKeep(x.tx, o, other, from.sender != nil))
 		}
 		return true, err
 	case o.Conflict == runop.ConflictTerminate && other != from.parent:

@@ -29,7 +29,7 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.SetWorkflowVersion, "set_workflow_version", runop.DecodeVersion, runop.CheckVersion, execute(m, inTx(setVersion))).
 			Audits(func(o runop.Version) core.Act { return core.Act{Done: "set", Kind: "workflow", Name: string(o.Type)} }).
 			Needs(func(o runop.Version) []core.Right { return rights.On(core.Control, o.Type) }),
-		core.Op(ops.AnswerChanges, "answer_changes", runop.DecodeAnswers, runop.CheckAnswers, execute(m, inTx(answerChanges))).
+		core.Op(ops.AnswerChanges, "answer_changes", runop.DecodeAnswers, runop.CheckAnswers, execute(m, (*execution).answerChanges)).
 			Audits(func(o runop.Answers) core.Act { return core.Act{Done: "set", Kind: "workflow", Name: string(o.Type)} }).
 			Needs(func(o runop.Answers) []core.Right { return rights.On(core.Control, o.Type) }),
 		core.Op(ops.StartRun, "start_run", runop.DecodeStart, runop.CheckStart, execute(m, (*execution).startOp)).Prefetches(prefetchStart).

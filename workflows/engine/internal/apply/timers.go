@@ -26,6 +26,8 @@ func (x *execution) fire(kind byte, payload []byte) error {
 		return x.waits.MatchOn(kind, payload)
 	case runtimers.Queue, runtimers.Key:
 		return x.permits.Woken(kind, payload)
+	case runtimers.Wake:
+		return x.wake(payload)
 	}
 	number, seq, err := rows.ParsePair(payload, "payload of a timer")
 	if err != nil {

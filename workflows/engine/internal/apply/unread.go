@@ -2,6 +2,7 @@ package apply
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -62,7 +63,7 @@ func (x *execution) passUnread(r, next *rows.Run) error {
 // start operations that brought these signals. Otherwise no run would read them, because normally only the latest run
 // of an id is retried.
 func (x *execution) startAfterFailure(o *runop.Start) error {
-	if o.Kept == nil {
+	if !o.PassSignal {
 		return nil
 	}
 	last, err := rows.LatestRun(x.tx, o.ID)
@@ -70,7 +71,7 @@ func (x *execution) startAfterFailure(o *runop.Start) error {
 		return err
 	}
 	r, err := x.Run(last)
-	if err != nil || r == nil || r.Status != rows.StatusFailed || o.KeptFor(r) == nil {
+	if err != nil || r == nil || r.Status != rows.StatusFailed || string(o.Type) != string(r.Type) {
 		return err
 	}
 	return x.startNext(r)
@@ -80,6 +81,7 @@ func (x *execution) startAfterFailure(o *runop.Start) error {
 // operations that brought these signals.
 func (x *execution) startNext(r *rows.Run) error {
 	starts, err := unread.KeptStarts(x.tx, r)
+	starts = slices.DeleteFunc(starts, func(s unread.KeptStart) bool { return !s.Passes(r.Status) })
 	if err != nil || len(starts) == 0 {
 		return err
 	}
@@ -123,7 +125,7 @@ func (x *execution) inheritUnread(last uint64, next *rows.Run) error {
 func (x *execution) handOver(r, next *rows.Run, starts []unread.KeptStart, delivered int) error {
 	for _, s := range starts[delivered:] {
 		carryTo(x.tx, next, s.Start.Signal)
-		if err := unread.KeepStart(x.tx, next, s.Start.Signal.Name, s.Start.Kept); err != nil {
+		if err := unread.KeepStart(x.tx, next, s.Start.Signal.Name, s.Start.Encoded); err != nil {
 			return err
 		}
 	}

@@ -166,10 +166,11 @@ func ParseEntry(row []byte) (Entry, error) {
 }
 
 // Update is the row of an update. The stored layout is: version | state | texts: result, error, both JSON | text
-// name, if it is known.
+// name, if it is known | text hash of the input, if it is known.
 type Update struct {
 	Done bool
 	Name string // empty if the update came before feature.UpdateNames
+	Hash string // of the input; empty if the update came before feature.UpdateInputs
 	Outcome
 }
 
@@ -179,6 +180,9 @@ func (u *Update) Append(dst []byte) []byte {
 	dst = wire.AppendText(wire.AppendText(dst, u.Result), u.Failure)
 	if u.Name != "" {
 		dst = wire.AppendText(dst, u.Name)
+	}
+	if u.Hash != "" {
+		dst = wire.AppendText(dst, u.Hash)
 	}
 	return dst
 }
@@ -190,6 +194,9 @@ func ParseUpdate(row []byte) (Update, error) {
 	u := Update{Done: b.Byte() != 0, Outcome: Outcome{Result: b.Text(), Failure: b.Text()}}
 	if b.More() {
 		u.Name = string(b.Text())
+	}
+	if b.More() {
+		u.Hash = string(b.Text())
 	}
 	return u, b.Done(ErrCorrupt, "update of a run")
 }

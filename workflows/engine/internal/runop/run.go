@@ -9,7 +9,7 @@ import (
 // These policies say what a start does if its id belongs to an ended run (reuse) or to a running run (conflict). The
 // numbers are those of the protobuf schema.
 const (
-	reuseAlways   = 0
+	ReuseAlways   = 0
 	ReuseIfFailed = 1
 	ReuseNever    = 2
 
@@ -29,7 +29,8 @@ type Start struct {
 	Correlation, Cause      []byte
 	Signal                  *Signal
 	Priority                uint32
-	Kept                    []byte // the whole encoded message if pass_signal is set, so that the start can be repeated
+	PassSignal              bool
+	Encoded                 []byte // the whole message, so that the start can be repeated
 	Trace                   Trace
 }
 
@@ -93,7 +94,7 @@ func (o *Reset) Repairs() bool {
 
 // DecodeStart decodes an edri.v1.StartRun.
 func DecodeStart(b []byte) (Start, error) {
-	var o Start
+	o := Start{Encoded: b}
 	f := wire.Walk(b)
 	for f.Next() {
 		switch f.Number {
@@ -141,12 +142,10 @@ func DecodeStart(b []byte) (Start, error) {
 				f.Failf("same_workflow: is given as false")
 			}
 		case 30:
-			var pass bool
-			f.SetBool(&pass)
-			if !pass {
+			f.SetBool(&o.PassSignal)
+			if !o.PassSignal {
 				f.Failf("pass_signal: is given as false")
 			}
-			o.Kept = b
 		default:
 			f.Unknown()
 		}

@@ -34,14 +34,3 @@ func ParseSignal(data []byte) (Signal, error) {
 	}
 	return Signal{Name: []byte(name.Text()), Input: rows.Clone(jsonread.Member(data, "input").Raw)}, nil
 }
-
-// KeptFor returns the encoded start operation to store with r, or nil if none is stored. The stored operation is
-// repeated if r never reads the signal that came with it.
-//
-// The result is always nil if r belongs to another workflow, because the repeated start would have no permissions on r.
-func (o *Start) KeptFor(r *rows.Run) []byte {
-	if string(o.Type) != string(r.Type) {
-		return nil
-	}
-	return o.Kept
-}

@@ -25,6 +25,7 @@ const (
 	Key      = 'K' // texts: queue, key: the key's rate limit allows another start
 	Claim    = 'P' // BE8 number, BE8 seq: the total timeout of a queued step has expired
 	DropKeys = 'D' // BE8 id, BE8 0: delete the keys of a deleted queue
+	Wake     = 'a' // texts: workflow, event type, first key: wake the runs whose waits an answer is about
 )
 
 // Timers sets and cancels the engine's timers in one transaction.

@@ -21,12 +21,12 @@ import (
 //
 // A signal that only repeats the run's input, as the signal of a subscription does, is not tracked.
 func WatchFirstSignal(tx *core.Tx, r *rows.Run, o *runop.Start) {
-	if o.Kept != nil && !bytes.Equal(o.Input, o.Signal.Input) && tx.Feature() >= feature.DroppedSignals {
+	if IsTracked(tx, o) && !bytes.Equal(o.Input, o.Signal.Input) && tx.Feature() >= feature.DroppedSignals {
 		putKeptStart(tx, r, Counts{}, o.Signal.Name, nil)
 	}
 }
 
-// ReportDroppedSignals counts the signals that were sent with the option pass_signal, but that no run will read. It
+// ReportDroppedSignals counts the signals that came with starts, but that no run will read. It
 // adds this count to the ending run's list of unfinished work, so that a person sees it.
 func ReportDroppedSignals(tx *core.Tx, r *rows.Run, end rows.Status) error {
 	// If the run has failed, its retry will read the signals.
@@ -56,9 +56,15 @@ func countDroppedSignals(tx *core.Tx, r *rows.Run, end rows.Status) (count uint6
 	it := tx.Scan(lo, hi, false)
 	defer it.Close()
 	for it.Next() {
-		hasStart := len(it.Value()) > 1
-		startedRun := !hasStart && rows.LastNumber(it.Key()) == u.List
-		if startedRun || hasStart && end == rows.StatusTerminated {
+		dropped := rows.LastNumber(it.Key()) == u.List // the signal that started the run
+		if len(it.Value()) > 1 {
+			s, err := parseKeptStart(it.Key(), it.Value())
+			if err != nil {
+				return 0, err
+			}
+			dropped = !s.Passes(end)
+		}
+		if dropped {
 			count++
 		}
 	}

@@ -1,12 +1,14 @@
 package unread
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -14,12 +16,19 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A subscription may turn each event into a start operation, which signals the run if it already exists. The event is
+// A start operation with a signal only sends that signal if its run already exists. The start is
 // acknowledged as soon as the signal is stored. If the run ends without reading the signal, the next run must get it.
 // So the start operation is stored until the code has read the signal, and is executed again if the run ends first.
 //
 // The operation that creates a run is not stored, because its data is also the run's input. So each run uses up at
 // least one event, even if its code reads no signal. dropped.go reports the signals that no run gets.
+
+// Field numbers of edri.v1.StartRun.
+const (
+	correlationField = 11
+	priorityField    = 13
+	causeField       = 16
+)
 
 // KeptStart is a start operation that has signaled an existing run. It is stored while the signal is unread, so that it
 // can be repeated if the run ends. The stored layout is: version | edri.v1.StartRun.
@@ -31,33 +40,66 @@ type KeptStart struct {
 	Start runop.Start
 }
 
+// Passes reports whether the signal goes to a new run if its run ends with this status. Without pass_signal, it does not
+// undo a cancel or a timeout, and does not repeat a start whose cause or reuse policy names one run.
+func (s *KeptStart) Passes(end rows.Status) bool {
+	if s.Start.PassSignal {
+		return end != rows.StatusTerminated
+	}
+	return (end == rows.StatusCompleted || end == rows.StatusFailed) && len(s.Start.Cause) == 0 && s.Start.Reuse == runop.ReuseAlways
+}
+
+// IsTracked reports whether the cluster follows a start's signal until a run has read it.
+func IsTracked(tx *core.Tx, o *runop.Start) bool {
+	return o.PassSignal || o.Signal != nil && o.Conflict == runop.ConflictUse && tx.Feature() >= feature.SignalsOfStarts
+}
+
+// StartToKeep returns the encoded start to store with the run r that gets its signal, or nil if none is stored. spawned
+// says whether a run's code has made the start.
+//
+// The result is nil if r belongs to another workflow, because the repeated start would have no permissions on r.
+func StartToKeep(tx *core.Tx, o *runop.Start, r *rows.Run, spawned bool) []byte {
+	if !IsTracked(tx, o) || string(o.Type) != string(r.Type) {
+		return nil
+	}
+	// Without pass_signal, all starts of one id by one handler or step get the same default cause. Two runs must not share
+	// it, so the repeated start has none.
+	if !o.PassSignal && (spawned || bytes.HasSuffix(o.Cause, []byte("/id/"+string(o.ID)))) {
+		return appendWithout(nil, o.Encoded, causeField)
+	}
+	return o.Encoded
+}
+
+// appendWithout appends the fields of a valid message, except for those with the given numbers.
+func appendWithout(dst, message []byte, numbers ...uint32) []byte {
+	for f := wire.Walk(message); f.Next(); {
+		switch {
+		case slices.Contains(numbers, f.Number):
+		case f.Varint:
+			dst = wire.AppendUint(dst, f.Number, f.Value)
+		default:
+			dst = wire.AppendMessage(dst, f.Number, f.Bytes)
+		}
+	}
+	return dst
+}
+
 // KeptPrefix returns the common key prefix of the KeptStart rows for one list id (Counts.List) and signal name.
 func KeptPrefix(list uint64, name []byte) []byte {
 	return append(binary.BigEndian.AppendUint64(nil, list), name...)
 }
 
 // KeepInherited is called when a run (the sender) starts an independent run. It writes the inherited correlation id and
-// priority into o.Kept, the stored copy of the start. The sender may no longer exist when that copy is executed.
+// priority into o.Encoded, the stored copy of the start. The sender may no longer exist when that copy is executed.
 func KeepInherited(tx *core.Tx, sender *rows.Run, o *runop.Start) error {
-	const correlationField, priorityField = 11, 13
 	d, err := rows.ReadDetails(tx, sender.Number)
 	if err != nil {
 		return err
 	}
 	kept := wire.AppendBytes(nil, correlationField, o.Correlation)
 	kept = wire.AppendUint(kept, priorityField, cmp.Or(uint64(o.Priority), d.Priority))
-	f := wire.Walk(o.Kept)
-	for f.Next() {
-		switch {
-		case f.Number == correlationField, f.Number == priorityField: // no field may appear twice
-		case f.Varint:
-			kept = wire.AppendUint(kept, f.Number, f.Value)
-		default:
-			kept = wire.AppendMessage(kept, f.Number, f.Bytes)
-		}
-	}
-	o.Kept = kept
-	return f.Err()
+	o.Encoded = appendWithout(kept, o.Encoded, correlationField, priorityField) // no field may appear twice
+	return nil
 }
 
 // KeepStart stores the start operation that has signaled r, so that it can be repeated if r never reads the signal. For
@@ -131,12 +173,21 @@ func KeptStarts(tx *core.Tx, r *rows.Run) (starts []KeptStart, err error) {
 		if len(it.Value()) <= 1 {
 			continue
 		}
-		o, err := runop.DecodeStart(rows.Clone(it.Value()[1:]))
+		s, err := parseKeptStart(it.Key(), it.Value())
 		if err != nil {
-			return nil, fmt.Errorf("%w: kept start: %v", rows.ErrCorrupt, err)
+			return nil, err
 		}
-		starts = append(starts, KeptStart{rows.LastNumber(it.Key()), o})
+		starts = append(starts, s)
 	}
 	slices.SortFunc(starts, func(a, b KeptStart) int { return cmp.Compare(a.order, b.order) })
 	return starts, it.Err()
+}
+
+// parseKeptStart decodes a row that holds a start operation.
+func parseKeptStart(key, row []byte) (KeptStart, error) {
+	o, err := runop.DecodeStart(rows.Clone(row[1:]))
+	if err != nil {
+		return KeptStart{}, fmt.Errorf("%w: kept start: %v", rows.ErrCorrupt, err)
+	}
+	return KeptStart{rows.LastNumber(key), o}, nil
 }

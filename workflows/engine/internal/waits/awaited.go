@@ -90,8 +90,12 @@ func WantedKey(typ []byte, shape string) []byte {
 
 // WaiterPrefix returns the key prefix of a group of waits for events of a type.
 func WaiterPrefix(typ []byte, shape, digest string) []byte {
-	return attr.AppendOrdered(attr.AppendOrdered(attr.AppendOrdered([]byte{rows.KindWaiter}, string(typ)), shape), digest)
+	return attr.AppendOrdered(attr.AppendOrdered(TypePrefix(typ), shape), digest)
 }
+
+// TypePrefix returns the key prefix of all waits for events of a type. Each such key ends with the numbers of the run and
+// of its wait.
+func TypePrefix(typ []byte) []byte { return attr.AppendOrdered([]byte{rows.KindWaiter}, string(typ)) }
 
 // readWait returns copies of the key and the content of a wait's row 'w'. The key is nil if the wait is not open.
 func readWait(tx *core.Tx, number, seq uint64) (waiter []byte, a Awaited, err error) {

@@ -55,7 +55,7 @@ complete successfully.`,
 	flags.StringVar(&f.start.Correlation, "correlation", "", "correlation id for all events of the run; default the run's id")
 	flags.StringVar(&f.start.Cause, "cause", "", "why the run starts, such as an invoice's number; runs with the same cause and input give their steps the same idempotency keys (effect ids)")
 	flags.StringVar(&f.signal, "signal", "", "signal to send with the start, as NAME or NAME=JSON; with --conflict use, an existing run gets it too")
-	flags.BoolVar(&f.start.PassSignal, "pass-signal", false, "if the existing run ends without reading the signal, start the next run with it; needs --signal and --conflict use")
+	flags.BoolVar(&f.start.PassSignal, "pass-signal", false, "start the next run with the unread signal even if the existing run is canceled or times out; needs --signal and --conflict use")
 	flags.IntVar(&f.start.Priority, "priority", 0, "priority in queues, from 1, the highest, to 5; default 3")
 	flags.BoolVar(&f.wait, "wait", false, "wait for the run to end and print its result")
 	_ = cmd.RegisterFlagCompletionFunc("id", complete.Runs(a)) // the flag is there

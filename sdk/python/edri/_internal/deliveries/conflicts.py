@@ -1,4 +1,4 @@
-"""When a consumer calls a handler again without counting an attempt. Go's package consumer has the same rule."""
+"""What a consumer does when the cluster refuses a handler's effects. Go's package consumer has the same rules."""
 
 from __future__ import annotations
 
@@ -23,3 +23,9 @@ def pause_after_conflict(effects: Sequence[Message], refusal: Error, elapsed: fl
     if DECIDED not in effects[first - 1].get("append", {}).get("event", {}).get("attributes", {}):
         return None
     return random.uniform(0, min(max(elapsed, _FIRST_PAUSE_SECONDS), _LONGEST_PAUSE_SECONDS, timeout - elapsed))
+
+
+def is_final(refusal: Error) -> bool:
+    """Reports whether a retry could outlast the refusal, and then do the work twice, such as start a second run."""
+    codes = {refusal.code, *(violation.code for violation in refusal.violations.values())}
+    return bool(codes & {"exists", "id_conflict"}) and "revision_conflict" not in codes

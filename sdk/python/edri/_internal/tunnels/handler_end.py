@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 from collections import deque
 from typing import Any
@@ -10,13 +11,16 @@ from ..._errors import Error
 from ..._ops import Append, CheckStream, Delete, Put
 from ..._values import Message
 from ..checks.options import checked
-from ..deliveries.effects import Delivery
+from ..deliveries.effects import Delivery, Reject
 from ..host.effects import worker_effects
 from ..host.parts import MAX_LINE_BYTES, Outbox, encode_line
 from ..values.encode import from_json
 from .end import End, decode_file, encode_message
 
 _FIRST_WINDOW_BYTES = 64 << 10
+# How long a send after a commit waits for the handler to ask for its next message. If the handler does, then another
+# task is sending, and its message is no reply.
+_LATE_REPLY_SECONDS = 1
 
 
 class HandlerTunnel(End):
@@ -39,7 +43,10 @@ class HandlerTunnel(End):
         self._window = _FIRST_WINDOW_BYTES
         self._input: deque[Message] = deque()  # bounded by the host's window
         self._read = self._read_before = 0  # the last two messages that the handler has received
-        self._refusal: Error | None = None  # of a commit; it fails the attempt
+        self._refusal: Exception | None = None  # of a commit or a reply; it fails the attempt
+        self._receivers = 0  # the calls that wait for a message
+        self._asked = asyncio.Event()  # clear from the commit of the last message until the handler asks for the next
+        self._asked.set()
         self._committed = (0, self._number)  # the input that commits cover, and _number at the last commit
         self._input_ended = self._output_ended = False
 
@@ -52,8 +59,10 @@ class HandlerTunnel(End):
         """Queues a message, and waits while the caller is too far behind.
 
         A later attempt of a kept tunnel repeats its messages, and the caller gets none of them twice.
+        It cannot repeat a reply that follows its message's commit, so such a reply gives the tunnel up.
         """
         content = _content(message)
+        await self._check_reply()
         await self._await_window()
         self._check_output()
         self._put("frame", {"n": self._number, **content})
@@ -91,6 +100,8 @@ class HandlerTunnel(End):
             commit["replies"] = [{"n": number + i, **content} for i, content in enumerate(contents)]
         self._put("commit", commit)
         self._number = number + len(contents)
+        if self.kept and not self._receivers and self._committed[0] < commit["read"] == self._read:
+            self._asked.clear()
         self._committed = (max(commit["read"], self._committed[0]), self._number)
 
     async def receive(self, cls: Any = Any) -> Any:
@@ -128,16 +139,30 @@ class HandlerTunnel(End):
 
     async def _commit_late_replies(self) -> None:
         """A retry does not get committed input, so it would never repeat the replies that have followed that commit."""
+        self._asked.set()
         read, number = self._committed
         if self.kept and 0 < read == self._read and number < self._number:
             await self.commit()
+
+    async def _check_reply(self) -> None:
+        """Refuses a message that is sent between the commit of a message and the request for the next."""
+        if self._asked.is_set():
+            return
+        try:
+            await asyncio.wait_for(self._asked.wait(), _LATE_REPLY_SECONDS)
+        except asyncio.TimeoutError:
+            self._refusal = Reject(
+                "the handler replies after it has committed the message, and a retry could not repeat that reply: "
+                "send it before the commit, or pass it to the commit in replies="
+            )
+            raise self._refusal from None
 
     def _check_output(self) -> None:
         if self._output_ended:
             raise BrokenPipeError("the tunnel takes no more messages")
 
     def _check_attempt(self) -> None:
-        """Raises the refusal of a commit, also if the handler has caught it."""
+        """Raises the refusal of a commit or a reply, also if the handler has caught it."""
         if self._refusal:
             raise self._refusal
 
@@ -154,7 +179,11 @@ class HandlerTunnel(End):
         while not self._input:
             if self._input_ended:
                 raise EOFError("the caller has no more messages")
-            await self._change()
+            self._receivers += 1
+            try:
+                await self._change()
+            finally:
+                self._receivers -= 1
         frame = self._input.popleft()
         self._read_before, self._read = self._read, frame["n"]
         self._outbox.send("window", {"id": self._id, "bytes": frame["lineBytes"]})
