@@ -69,8 +69,7 @@ def declare(app, begin, note, echo, record):
 
     @app.workflow()
     async def greedy(_):
-        for _ in range(200_000):
-            flow.sleep(DAY)
+        _timers = [flow.sleep(DAY) for _ in range(200_000)]
 
     @app.workflow()
     async def clog(_):
