@@ -97,7 +97,9 @@ func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, secret cr
 	target := m.cfg.Subscription.Target
 	id := []string{cehttp.EncodeHeader(d.EffectID())}
 	now := strconv.FormatInt(time.Now().Unix(), 10)
-	header := http.Header{"User-Agent": {"edri"}, "Webhook-Id": id, "Idempotency-Key": id, "Webhook-Timestamp": {now}}
+	header := http.Header{
+		"User-Agent": {"edri"}, "Accept-Encoding": {"identity"}, "Webhook-Id": id, "Idempotency-Key": id, "Webhook-Timestamp": {now},
+	}
 	body := d.Data
 	if target.Binary {
 		cehttp.EncodeBinary(header, &d.Recorded)

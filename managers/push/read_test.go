@@ -1,6 +1,9 @@
 package push
 
 import (
+	"bytes"
+	"compress/gzip"
+	"io"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -27,4 +30,23 @@ func TestOnlyAFewLargeAnswersAreReadAtATime(t *testing.T) {
 		close(finish)
 		h.want(10, 0)
 	})
+}
+
+func TestACompressedAnswerIsDecompressedOrRefused(t *testing.T) {
+	t.Parallel()
+	var compressed bytes.Buffer
+	w := gzip.NewWriter(&compressed)
+	_, _ = w.Write([]byte("total: 70"))
+	_ = w.Close()
+	for encoding, want := range map[string]string{"gzip": "total: 70", "identity": compressed.String(), "br": ""} {
+		answer := &http.Response{
+			Header: http.Header{"Ce-Specversion": {"1.0"}, "Content-Encoding": {encoding}},
+			Body:   io.NopCloser(bytes.NewReader(compressed.Bytes())),
+		}
+		var body bytes.Buffer
+		_, err := new(Member).read(t.Context(), answer, &body)
+		if body.String() != want || (err != nil) != (want == "") {
+			t.Errorf("%s: got %q and %v, want %q", encoding, &body, err, want)
+		}
+	}
 }
