@@ -45,7 +45,7 @@ static: {/files/: static}`,
 	}
 	(&talk{shop: s}).run(t, "desk", func(m *managers.Manager) {
 		managers.Handle(m, "staff.check", func(_ context.Context, d managers.Delivery) (e managers.Effects, _ error) {
-			if e.Respond(nil); !strings.Contains(string(d.Data), `"user":{"role":"staff","user":"ann"}`) {
+			if e.Respond(struct{}{}); !strings.Contains(string(d.Data), `"user":{"role":"staff","user":"ann"}`) {
 				e.RespondProblem(http.StatusForbidden, "Staff only", "")
 			}
 			return e, nil

@@ -55,10 +55,7 @@ func (x *exchange) requestLater(rt *sitedef.Route, stream string, e event.Event)
 		return err
 	}
 	if x.once != nil { // the request may be an earlier one
-		made, err := x.client.Get(x.context(), position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
-		if event.CodeOf(err) == event.CodeNotFound { // 404 would tell the client that nothing has happened
-			return event.Errorf(event.CodeOutcomeUnknown, "request %d is stored, but a route with wait needs the permission read on its stream: %v", position, err)
-		}
+		made, err := x.storedRequest(position)
 		if err != nil {
 			return err
 		}
@@ -68,6 +65,15 @@ func (x *exchange) requestLater(rt *sitedef.Route, stream string, e event.Event)
 		}
 	}
 	return x.await(rt, position, e.ID, rt.Wait)
+}
+
+// storedRequest reads a request that the gateway has stored.
+func (x *exchange) storedRequest(position event.Position) (event.Recorded, error) {
+	made, err := x.client.Get(x.context(), position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
+	if event.CodeOf(err) == event.CodeNotFound { // 404 would tell the client that nothing has happened
+		err = event.Errorf(event.CodeOutcomeUnknown, "request %d is stored, but a route with wait needs the permission read on its stream: %v", position, err)
+	}
+	return made, err
 }
 
 // await answers as soon as there is an answer, or tells the client where it will be.
@@ -85,6 +91,11 @@ func (x *exchange) await(rt *sitedef.Route, position event.Position, id string, 
 		return x.answer(rt, &answer)
 	case answer.Position != 0 || ctx.Err() == nil || x.context().Err() != nil:
 		return err
+	}
+	if x.once == nil { // the client's polls read the request
+		if _, err := x.storedRequest(position); err != nil {
+			return err
+		}
 	}
 	at := x.prefix + laterPath + position.String() + "/" + ticketOf(rt, id)
 	h := x.w.Header()

@@ -18,7 +18,6 @@ import (
 	"github.com/edri-io/edri/gateway/internal/headers"
 	"github.com/edri-io/edri/gateway/internal/problems"
 	"github.com/edri-io/edri/gateway/internal/static"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
@@ -166,12 +165,8 @@ func (x *exchange) askGuard(t *eventdata.Type, user *User, isAllow bool) (_ *Use
 	if err != nil {
 		return nil, false, err
 	}
-	switch {
-	case known.fields != nil:
-	case isAllow && len(answer.Data) == 0: // such a handler has no user to describe
-		x.reporter.Once("empty", t.Name).Warn(warnings.GuardWithoutObject, "an allow handler responded without data, which lets the client in: respond with {} to admit, and with a problem to refuse", "type", t.Name)
-	default: // typically the result of looking up an unknown session
-		x.reporter.Once("null", t.Name).Warn(warnings.GuardWithoutObject, "a client was refused because the handler's response has no object: respond with an object, such as {}, to admit", "type", t.Name)
+	if known.fields == nil { // typically the result of looking up an unknown session
+		x.logger.Debug("a client was refused because the handler's response has no object; {} admits", "type", t.Name)
 		return nil, false, problems.Refusal{Status: http.StatusForbidden, Detail: "access is denied"}
 	}
 	x.setGuardCookies(reply.cookies)

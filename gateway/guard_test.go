@@ -42,7 +42,7 @@ routes:
   GET /guard: {page: a.html, from: {host: header Host}}
   GET /allow: {page: a.html, open: true, allow: session.check}`, "{{.User}} at {{.User.host}} for {{.Values.host}}"), gateway.Options{})
 	g.do(t, "GET", "/guard?object", "").want(t, 200, "42 at 127.0.0.1", "for 127.0.0.1")
-	for path, status := range map[string]int{"/guard?null": 403, "/guard": 403, "/allow?null": 403, "/allow": 200, "/allow?object": 200} {
+	for path, status := range map[string]int{"/guard?null": 403, "/guard": 403, "/allow?null": 403, "/allow": 403, "/allow?object": 200} {
 		g.do(t, "GET", path, "").want(t, status)
 	}
 }

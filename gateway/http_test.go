@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -47,12 +46,7 @@ func challenges(t *testing.T, s *shop) {
 
 func unrecordedKey(t *testing.T, s *shop) {
 	s.do(t, "POST", "/cost", "count=1", "Idempotency-Key", "0123456789abcdef").want(t, 422, "the request is not recorded")
-	a := s.do(t, "POST", "/cost", "count=1&Idempotency-Key=0123456789abcdef", browser...)
-	a.want(t, 200)
-	a.wantHeader(t, "Idempotency-Ignored", "true")
-	if logged, err := os.ReadFile(s.log); err != nil || !strings.Contains(string(logged), "remove {{key}}") {
-		t.Errorf("the site's author is not warned: %s, %v", logged, err)
-	}
+	s.do(t, "POST", "/cost", "count=1&Idempotency-Key=0123456789abcdef", browser...).want(t, 422, "the request is not recorded")
 }
 
 func varies(t *testing.T, s *shop) {

@@ -11,7 +11,6 @@ import (
 	"github.com/edri-io/edri/gateway/internal/eventdata"
 	"github.com/edri-io/edri/gateway/internal/headers"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
@@ -35,25 +34,14 @@ func (x *exchange) takeKey(rt *sitedef.Route) (*client.Once, error) {
 		return nil, nil
 	}
 	if rt.Request != nil && rt.Request.IsUnrecorded() {
-		return nil, x.refuseKey(rt)
+		return nil, eventdata.Invalid{{Pointer: eventdata.PointerTo(headers.IdempotencyKey), Detail: "cannot be used here: the request is " +
+			"not recorded, so a retry would be handled again; leave out the key, which is {{key}} in a form, or record the request"}}
 	}
 	user := x.user.id()
 	if len(key) > maxKey || user == "" && len(key) < minKey {
 		return nil, eventdata.Invalid{{Pointer: eventdata.PointerTo(headers.IdempotencyKey), Detail: fmt.Sprintf("must have %d to %d characters", minKey, maxKey)}}
 	}
 	return &client.Once{Key: "gateway/" + hex.EncodeToString(digestOf(keyScope(x.site, rt), rt.Pattern(), user, key))}, nil
-}
-
-// refuseKey deals with the key of an unrecorded request, of which the cluster remembers nothing. A program
-// that sends the header relies on it, and gets an error. A form's key comes from the page, and its user
-// could not remove it. So the form is accepted, and the site's author is warned.
-func (x *exchange) refuseKey(rt *sitedef.Route) error {
-	if x.r.Header.Get(headers.IdempotencyKey) != "" {
-		return eventdata.Invalid{{Pointer: eventdata.PointerTo(headers.IdempotencyKey), Detail: "cannot be used here: the request is not recorded, so a retry would be handled again"}}
-	}
-	x.w.Header().Set(headers.Ignored, "true")
-	x.reporter.Once(rt.Pattern()).Warn(warnings.UnusedFormKey, "a form has an idempotency key, which an unrecorded request cannot use: remove {{key}}, or record the request", "route", rt.Pattern())
-	return nil
 }
 
 // keyScope keeps the keys of a site apart from those of other sites. It must be the same at every

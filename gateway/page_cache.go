@@ -14,7 +14,7 @@ import (
 const (
 	// cacheBytes limits the memory of cached pages.
 	cacheBytes = 64 << 20
-	// maxAge is how long a page is cached, in seconds. It covers changes that make no event, such as a purge.
+	// maxAge is how long a page is cached, in seconds. It covers changes without an event that the gateway may read.
 	maxAge = 60
 
 	// wroteCookie lets users read their own writes at every gateway. It comes with the answer to a write,

@@ -1,11 +1,14 @@
 package gateway_test
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/gateway/live"
 )
 
@@ -71,4 +74,27 @@ func ownWrites(t *testing.T, s *shop) {
 	if get(from("https://app.example")...) == cached {
 		t.Error("a script of another origin, which has no cookies, gets a cached page")
 	}
+}
+
+func TestAPurgeRefreshesLiveAndCachedPages(t *testing.T) {
+	t.Parallel()
+	s := newTalk(t)
+	g := s.another(t, siteWith(t, `routes:
+  GET /: {page: a.html, with: {posts: "events wall/a"}}
+  POST /: {notify: posted, stream: "wall/a"}`, `<p data-live="n">{{block "n" .}}{{len .posts}} posts{{end}}</p>{{edri}}`), gateway.Options{})
+	await := g.listen(t, "/")
+	g.do(t, "POST", "/", "&").want(t, 202)
+	await("1 posts")
+	g.do(t, "GET", "/", "", browser...).want(t, 200, "1 posts")
+	token, created := s.cluster.CreateToken(t.Context(), "ann", time.Time{}) // an anonymous purge leaves no audit event
+	ann, err := client.New(client.Config{Servers: []string{s.node}, Token: func(context.Context) (string, error) { return token, nil }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ann.Close()
+	if err := errors.Join(created, s.cluster.BindRole(t.Context(), "token/ann", "admin"), ann.PurgeStream(t.Context(), "wall/a", 2)); err != nil {
+		t.Fatal(err)
+	}
+	await("0 posts")
+	g.do(t, "GET", "/", "", browser...).want(t, 200, "0 posts")
 }

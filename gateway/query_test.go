@@ -25,12 +25,13 @@ func TestOnlyACheckboxOfThePostedFormHidesAQueryParameter(t *testing.T) {
 	t.Parallel()
 	s := newTalk(t)
 	const box, form = `{{template "_box.html"}}`, `<form method=post>`
+	const refused = "may set a checkbox"
 	for i, c := range []struct{ name, page, want string }{
 		{"in the form", `{{if true}}` + form + box + `</form>{{end}}<form method=post action="{{prefix}}/out"></form>`, ":false}"},
 		{"on another page", form + `</form>`, ":true}"},
 		{"in a filter", `<form class=filter>` + box + `</form>` + form + `</form>`, ":true}"},
-		{"in one of two forms", form + box + `</form>` + form + `</form>`, ":true}"},
-		{"not shown", form + `{{if not .Values.public}}` + box + `{{end}}</form>`, ":true}"},
+		{"in one of two forms", form + box + `</form>` + form + `</form>`, refused},
+		{"not shown", form + `{{if not .Values.public}}` + box + `{{end}}</form>`, refused},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := siteWith(t, `routes:
@@ -40,7 +41,12 @@ func TestOnlyACheckboxOfThePostedFormHidesAQueryParameter(t *testing.T) {
 			write(t, filepath.Join(dir, "pages/b.html"), form+box+`</form>`)
 			g := s.another(t, dir, gateway.Options{})
 			path := "/" + strconv.Itoa(i) + "?public=true"
-			g.do(t, "POST", path, "&", "Referer", g.url+path).want(t, 202)
+			posted := g.do(t, "POST", path, "&", "Referer", g.url+path)
+			if c.want == refused {
+				posted.want(t, 400, refused)
+				return
+			}
+			posted.want(t, 202)
 			g.do(t, "GET", path, "").want(t, 200, c.want)
 		})
 	}

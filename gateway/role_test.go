@@ -3,6 +3,7 @@ package gateway_test
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/managers"
 )
 
 func TestAGatewayWithANarrowRoleUntilItsTokenIsRevoked(t *testing.T) {
@@ -84,6 +86,34 @@ func TestAGatewayWithANarrowRoleUntilItsTokenIsRevoked(t *testing.T) {
 		_, _, err := again.Read(again.ctx)
 		return err == nil
 	})
+}
+
+func TestAGatewayPromisesNoLateAnswerThatItMayNotRead(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	s, ctx := newTalk(t), t.Context()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err := s.cluster.CreateSubscription(ctx, event.Subscription{Name: "idle", Filter: event.Filter{Exact: map[string]string{"type": "ship.load"}}}, managers.Start{Now: true})
+	check(err)
+	check(s.cluster.SetRole(ctx, client.Role{Name: "web", Grants: []client.Grant{
+		{May: []string{"append"}, Names: map[string][]string{"streams": {"*"}}},
+	}}))
+	token, err := s.cluster.CreateToken(ctx, "web", time.Time{})
+	check(errors.Join(err, s.cluster.BindRole(ctx, "token/web", "web")))
+	c, err := client.New(client.Config{Servers: []string{s.node}, Token: func(context.Context) (string, error) { return token, nil }})
+	check(err)
+	t.Cleanup(func() { _ = c.Close() })
+	_, err = s.cluster.CreateToken(ctx, "admin", time.Time{})
+	check(errors.Join(err, s.cluster.BindRole(ctx, "token/admin", "admin"), s.cluster.UnbindRole(ctx, "anonymous", "admin")))
+	dir := siteWith(t, "routes: {POST /: {request: ship.load, wait: 1ms}}", "")
+	write(t, filepath.Join(dir, "types.yaml"), "set: ships\ntypes: {ship.load: {kind: request}}")
+	web := &talk{shop: &shop{cluster: c}}
+	web.another(t, dir, gateway.Options{}).do(t, "POST", "/", "&").want(t, 504)
 }
 
 func TestPagesFollowKeysWithARoleOnAPrefix(t *testing.T) {

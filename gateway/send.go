@@ -16,7 +16,6 @@ import (
 	"github.com/edri-io/edri/gateway/internal/receive"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/internal/base/connlimit"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/schema/check"
 )
@@ -89,7 +88,6 @@ func (x *exchange) receive(rt *sitedef.Route) (wrong eventdata.Invalid, err erro
 	if err := x.beginUpload(rt); err != nil {
 		return nil, err
 	}
-	x.warnOfCheckboxes(rt)
 	x.fields, wrong, err = receive.Fields(rt, x.r, x.user.allFields(), x.upload)
 	if x.upload != nil {
 		x.restartTimer() // the guard has started it
@@ -215,14 +213,4 @@ func (x *exchange) callOutcome(stream string, e event.Event) (client.Outcome, er
 	}
 	// The call has its own timer.
 	return x.client.CallOutcome(x.r.Context(), stream, e, client.CallOptions{Timeout: limits.AnswerTime, Once: x.once})
-}
-
-// warnOfCheckboxes logs the query parameters that the gateway accepts although they may set an unchecked box.
-func (x *exchange) warnOfCheckboxes(rt *sitedef.Route) {
-	for _, name := range rt.Checkboxes.Possible {
-		if !slices.Contains(rt.Checkboxes.Certain, name) && headers.InheritsQuery(x.r) && x.r.URL.Query().Has(name) {
-			x.reporter.Once(rt.Pattern(), name).Warn(warnings.QuerySetsCheckbox, "a query parameter of a page may set an unchecked checkbox: give the checkbox's form an action without a query",
-				"route", rt.Pattern(), "field", name)
-		}
-	}
 }

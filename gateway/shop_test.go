@@ -106,7 +106,7 @@ func (s *shop) handle(t testing.TB) {
 		return e, nil
 	})
 	managers.Handle(m, "path.check", func(_ context.Context, d managers.Delivery) (e managers.Effects, _ error) {
-		if e.Respond(nil); !strings.Contains(string(d.Data), `"method":"POST","path":"/ships/`) {
+		if e.Respond(struct{}{}); !strings.Contains(string(d.Data), `"method":"POST","path":"/ships/`) {
 			e.RespondProblem(http.StatusForbidden, "Ships only", "")
 		}
 		return e, nil
@@ -114,7 +114,7 @@ func (s *shop) handle(t testing.TB) {
 	managers.Handle(m, "login.try", tryLogin)
 	managers.Handle(m, "session.check", checkSession)
 	managers.Handle(m, "staff.check", func(_ context.Context, d managers.Delivery) (e managers.Effects, _ error) {
-		if e.Respond(nil); !strings.Contains(string(d.Data), `"team":"staff"`) {
+		if e.Respond(struct{}{}); !strings.Contains(string(d.Data), `"team":"staff"`) {
 			e.RespondProblem(http.StatusForbidden, "Staff only", "")
 		}
 		return e, nil

@@ -56,14 +56,19 @@ func (h *Hub) refreshHidden(identity *client.Identity) map[string]bool {
 			continue
 		}
 		sources[c.source()] = true
-		for w := range watchers {
-			if p, ok := w.(poller); ok {
-				p.mayHaveChanged(h.now())
-			}
-		}
+		h.poll(watchers)
 	}
 	h.identity = identity
 	return sources
+}
+
+// poll has watchers read their data again. The caller holds mu.
+func (h *Hub) poll(watchers map[watcher]struct{}) {
+	for w := range watchers {
+		if p, ok := w.(poller); ok {
+			p.mayHaveChanged(h.now())
+		}
+	}
 }
 
 func (h *Hub) hidesAny(channels []Channel) bool {

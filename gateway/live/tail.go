@@ -2,6 +2,7 @@ package live
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -17,6 +18,8 @@ const (
 	restartPause = time.Second
 	// idleSource has few events. The tail reads it to know how far the journal is.
 	idleSource = "edri/"
+	// typePurged is the type of the audit event of a purge. Its stream begins with idleSource.
+	typePurged = "edri.stream.purged"
 	// maxSources is how many a tail selects. A hub that needs more reads all events.
 	maxSources = 100
 )
@@ -155,5 +158,19 @@ func (h *Hub) take(tail int, at event.Position, e *entry) {
 		h.index.tell(e)
 	}
 	h.memory.to = at
+	if e != nil && e.recorded.Type == typePurged {
+		h.refreshPurged(&e.recorded)
+	}
 	h.wake()
+}
+
+// refreshPurged refreshes the pages that may show events of a purged stream. The caller holds mu.
+func (h *Hub) refreshPurged(audit *event.Recorded) {
+	var purge struct{ Stream string }
+	_ = json.Unmarshal(audit.Data, &purge) // the cluster has written it
+	for path, watchers := range h.index.watchers {
+		if stream, _, _ := strings.Cut(path, end); strings.HasPrefix(purge.Stream, stream) {
+			h.poll(watchers)
+		}
+	}
 }

@@ -14,8 +14,6 @@ const (
 	IdempotencyKey = "Idempotency-Key"
 	// Replayed is the header that marks the answer to a retry.
 	Replayed = "Idempotency-Replayed"
-	// Ignored is the header that marks the answer to a form whose key had no effect.
-	Ignored = "Idempotency-Ignored"
 )
 
 // Challenge is the header that tells a client how to authenticate.

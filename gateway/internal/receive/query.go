@@ -35,6 +35,9 @@ func (g *received) addQuery(r *http.Request) error {
 			if err == nil && utf8.ValidString(name) && utf8.ValidString(text) {
 				stray.Add(name, text)
 			}
+		case slices.Contains(g.route.Checkboxes.Possible, name) && headers.InheritsQuery(r):
+			return event.Errorf(event.CodeInvalid, "the parameter %q of the page's URL may set a checkbox that was left unchecked; "+
+				"give the form an action without a query, and put the value into a hidden input if the form needs it", name)
 		case err != nil:
 			return event.Errorf(event.CodeInvalid, "query: %v", err)
 		default:
