@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -128,28 +127,4 @@ func describeFolder(dir string) (Info, error) {
 		c.Problem = "cannot be used: " + err.Error()
 	}
 	return c, nil
-}
-
-// KeyOf returns the hash of a key, given as that hash or as the path of a certificate.
-// For a path it also returns the certificate's owner.
-func KeyOf(text string) (key [32]byte, holder string, err error) {
-	if b, err := hex.DecodeString(text); err == nil && len(b) == len(key) {
-		return [32]byte(b), "", nil
-	}
-	path := text
-	if info, err := os.Stat(path); err != nil {
-		return key, "", cli.Usagef("%q is neither a key hash (64 hex digits) nor the path of a certificate: %w", text, err)
-	} else if info.IsDir() {
-		files, err := pki.In(path)
-		if err != nil {
-			return key, "", err
-		}
-		path = files.Cert
-	}
-	certs, err := pki.ReadCertificates(path)
-	if err != nil {
-		return key, "", err
-	}
-	shown := infoOf(path, certs[0], nil)
-	return pki.KeyHash(certs[0]), shown.Owner(), nil
 }

@@ -100,6 +100,7 @@ func renew(authority *pki.Authority, dir string, cfg RenewConfig) (Renewal, erro
 		if err != nil {
 			return Renewal{}, err
 		}
+		files = append(files, replacedFile(dir, old))
 		files = append(files, changed...)
 	} else {
 		files = append(files, pki.PublicFile(at.Cert, pair.Certificate))

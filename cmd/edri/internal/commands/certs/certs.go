@@ -13,7 +13,10 @@ import (
 )
 
 // defaultAuthority is the authority's folder as 'edri certs create' makes it by default.
-const defaultAuthority = "certs/ca"
+const defaultAuthority = defaultFolder + "/ca"
+
+// defaultFolder is where 'edri certs create' puts the directories of all certificates.
+const defaultFolder = "certs"
 
 // Command returns the command `edri certs`.
 func Command(a *app.App) *cobra.Command {

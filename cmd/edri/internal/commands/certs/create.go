@@ -29,7 +29,7 @@ been written.`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: a.Action(func(_ context.Context, args []string) error { return createCerts(a, out, args) }),
 	}
-	cmd.Flags().StringVar(&out, "out", "certs", "the directory to create")
+	cmd.Flags().StringVar(&out, "out", defaultFolder, "the directory to create")
 	return cmd
 }
 
