@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -54,7 +55,7 @@ type TunnelOptions struct {
 	// Input, if set, is sent to the handler as the caller's entire input; do not call Send then. If the tunnel does
 	// not store its messages and the handler fails before its first message, the next attempt gets the input from the
 	// start. A caller that attaches again must pass the same input, which continues where it stopped. A kept tunnel
-	// refuses an input whose size shows that it is another.
+	// refuses any other input.
 	Input io.ReaderAt
 }
 
@@ -132,9 +133,8 @@ func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o T
 	if err != nil {
 		return a, err
 	}
-	if o.Input != nil && t.Kept {
-		written := frames.Direction{Frames: t.In.GetFrames(), Bytes: t.In.GetBytes(), Closed: t.In.GetClosed()}
-		if err := frames.CheckResume(o.Input, written); err != nil {
+	if o.Input != nil {
+		if err := c.checkResume(ctx, t, o.Input); err != nil {
 			return a, err
 		}
 	}
@@ -143,6 +143,37 @@ func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o T
 		Ticket: request.Ticket, Again: a.existed, After: o.After, Confirm: o.Confirm, Input: o.Input, Problem: tunnelProblem,
 	})
 	return a, nil
+}
+
+// checkResume returns an error unless an input begins with the input that earlier callers have sent to a tunnel.
+func (c *Client) checkResume(ctx context.Context, t *edriv1.Tunnel, input io.ReaderAt) error {
+	if !t.Kept && t.Callers > 1 && t.Ended != 0 {
+		return event.Errorf(event.CodeInvalid, "the tunnel with this key has ended, and takes no input; use a new key, or attach without input")
+	}
+	written := frames.Direction{Frames: t.In.GetFrames(), Bytes: t.In.GetBytes(), Closed: t.In.GetClosed()}
+	if err := frames.CheckResume(input, written); err != nil || written.Bytes == 0 {
+		return err
+	}
+	stream := event.TunnelStreamPrefix + event.Position(t.Id).String() + "/in"
+	var compared uint64
+	for stored, err := range c.Read(ctx, Query{Stream: stream, Consistency: Linearizable}) {
+		if code := event.CodeOf(err); code == event.CodeDenied || code == event.CodeNotFound {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		own := make([]byte, len(stored.Data))
+		if n, _ := input.ReadAt(own, int64(compared)); !bytes.Equal(own[:n], stored.Data) {
+			return event.Errorf(event.CodeInvalid, "the tunnel already has %d bytes of other input, which this input cannot continue; use a new key", written.Bytes)
+		}
+		compared += uint64(len(own))
+	}
+	if compared < written.Bytes {
+		return event.Errorf(event.CodeInvalid, "the tunnel already has input, and to compare it the caller needs the permission to read the stream %s; "+
+			"use a new key, or attach without input", stream)
+	}
+	return nil
 }
 
 func openingEvent(e event.Event) (*edriv1.CloudEvent, error) {

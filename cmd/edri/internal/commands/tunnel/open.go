@@ -23,7 +23,6 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -51,9 +50,12 @@ message, with its number.
 Interrupting the command closes the tunnel, unless you opened the tunnel with --key. To
 reconnect to a tunnel with a key, run the same command again. If the tunnel stores its
 messages (--kept), the command prints them from the beginning, or after the message number
-in --after. A file that you redirect to standard input continues where it stopped, so it
-must be the same file. Input from a pipe, or with --lines, is sent from its beginning after
-the earlier input, or not at all if that input has ended. The command warns about both.
+in --after. Input from a file or a pipe continues where it stopped, so it must begin with
+the earlier input. Otherwise the command fails. Input that you type is added to the earlier
+input. To reconnect without input, use </dev/null.
+
+A live tunnel stores no input, so only a file can continue it. Make sure that it is the same
+file.
 
 If a retried handler takes back a part of its answer, the command fails. With --restarts and
 JSON output, it prints an object such as {"restart":{"count":2}} instead, which means that
@@ -121,14 +123,27 @@ func openTunnel(ctx context.Context, a *app.App, e event.Event, f tunnelOpenFlag
 
 	// A read or write of a terminal or pipe cannot be ended. So these goroutines end with the process.
 	failed, printed := make(chan error, 1), make(chan error, 1)
+	checked := make(chan struct{})
+	inputIsUsed := sync.OnceFunc(func() { close(checked) })
+	if f.options.Input != nil || !t.Existed() || isTerminal(a.Stdin) {
+		inputIsUsed()
+	}
 	if f.options.Input == nil {
 		go func() {
-			if err := sendInput(a, t, f.lines); err != nil {
+			if err := sendInput(life, a, c, t, f.lines, inputIsUsed); err != nil {
 				failed <- err
+				return
 			}
+			inputIsUsed()
 		}()
 	}
-	go func() { printed <- printTunnel(a, t, f) }()
+	go func() {
+		err := printTunnel(a, t, f)
+		if err == nil {
+			<-checked // the answer may be that to another input
+		}
+		printed <- err
+	}()
 	select {
 	case err = <-printed:
 	case err = <-failed:
@@ -161,15 +176,46 @@ func restOfFile(in io.Reader) io.ReaderAt {
 	return io.NewSectionReader(file, at, max(0, info.Size()-at))
 }
 
-// sendInput sends the input and ends its direction. It returns only errors of the input: the
-// output tells how the tunnel ended.
-func sendInput(a *app.App, t *callerTunnel, lines bool) error {
+// isTerminal reports whether a person types the input. It is also true for /dev/null.
+func isTerminal(in io.Reader) bool {
+	file, ok := in.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+// sendInput sends the input and ends its direction. It calls onSent for each message that the tunnel takes. It returns
+// only errors of the input: the output tells how the tunnel ended.
+func sendInput(ctx context.Context, a *app.App, c *client.Client, t *callerTunnel, lines bool, onSent func()) error {
+	readEarlier := sync.OnceValues(func() (*earlierInput, error) {
+		if !t.Existed() || isTerminal(a.Stdin) {
+			return &earlierInput{}, nil
+		}
+		return readEarlierInput(ctx, c, t, lines)
+	})
+	var earlier *earlierInput // nil until there is input
 	var refused error
-	warn := sync.OnceFunc(func() { warnOfEarlierInput(a, t) })
-	send := func(m schema.Message) error {
-		warn()
-		refused = t.Send(m)
-		return refused
+	hasSent := false
+	send := func(m schema.Message) (err error) {
+		if earlier, err = readEarlier(); err != nil {
+			return err
+		}
+		m, isNew, err := earlier.skip(m)
+		if !isNew {
+			return err
+		}
+		err = t.Send(m)
+		if errors.Is(err, io.ErrClosedPipe) && t.Existed() && !hasSent {
+			return errOtherInput
+		}
+		if err == nil {
+			hasSent = true
+			onSent()
+		}
+		refused = err
+		return err
 	}
 	var rest []byte
 	var err error
@@ -182,24 +228,14 @@ func sendInput(a *app.App, t *callerTunnel, lines bool) error {
 		err = send(lineMessage(rest))
 	}
 	switch {
+	case err == nil && earlier != nil && len(earlier.messages) > 0:
+		return errOtherInput
 	case err == nil:
 		_ = t.CloseSend() // fails only if the tunnel has ended
 	case refused == nil || event.CodeOf(err) == event.CodeTooLarge:
 		return err
 	}
 	return nil
-}
-
-// warnOfEarlierInput warns if an earlier caller has sent input. The command cannot tell whether its own input
-// continues a conversation, or repeats an interrupted transfer.
-func warnOfEarlierInput(a *app.App, t *callerTunnel) {
-	if !t.Existed() {
-		return
-	}
-	if sent, err := t.Flush(); err == nil && sent > 0 {
-		a.Warn(warnings.EarlierTunnelInput, "the tunnel already has input from an earlier command, and this input does not replace it; "+
-			"if you are repeating a transfer, close the tunnel and use a new --key")
-	}
 }
 
 func sendBytes(in io.Reader, send func(schema.Message) error) error {
