@@ -163,6 +163,9 @@ func (r *run) follow(ctx context.Context) error {
 		if err := r.tick(ctx); err != nil {
 			return err
 		}
+		if r.spool != nil {
+			r.spool.hasWaited = true
+		}
 		_ = timing.Sleep(ctx, min(r.Every, pollInterval)) // the next call reports an ended context
 	}
 }
@@ -234,6 +237,9 @@ func (r *run) check(ctx context.Context) error {
 // flush makes the destination complete up to r.looked.
 func (r *run) flush(ctx context.Context) error {
 	if err := r.check(ctx); err != nil {
+		return err
+	}
+	if err := r.dropPurged(ctx); err != nil {
 		return err
 	}
 	r.warnOfWhere()

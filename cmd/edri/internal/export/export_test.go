@@ -100,6 +100,22 @@ func TestAFollowerHoldsRetentionBackWhileItIsDown(t *testing.T) {
 	l.awaitFirst(got[3])
 }
 
+func TestAFollowerWritesNoEventThatWasPurgedWhileItWaited(t *testing.T) {
+	slow.Test(t)
+	l := setup(t)
+	l.append("order/1", 3, 1)
+	var warned string
+	interrupt, wait := l.follow(Config{Query: client.Query{Stream: "order/1"}, Warn: func(warning string) { warned += warning }})
+	l.await("the beginning", func() bool { return l.checkpoint().Begun })
+	time.Sleep(4 * pollInterval) // the events are in the spool, which nothing outside shows
+	check(l.PurgeStream(l.ctx, "order/1", 3))
+	interrupt()
+	if err := wait(); !errors.Is(err, context.Canceled) || !strings.Contains(warned, "leaves out 2 events") {
+		t.Errorf("got %v, and the warnings %q", err, warned)
+	}
+	l.want(3)
+}
+
 func TestAnInterruptedFollowerEndsItsFile(t *testing.T) {
 	slow.Test(t)
 	l := setup(t)

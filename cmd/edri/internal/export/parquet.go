@@ -43,6 +43,8 @@ type spool struct {
 	day    time.Time
 	local  *os.File
 	writer *parquet.GenericWriter[columns]
+	// hasWaited is true if a follower has paused while the spool had events.
+	hasWaited bool
 
 	batch            []parquet.Row
 	batched, grouped int   // bytes
