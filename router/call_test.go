@@ -171,6 +171,44 @@ func TestAllAttemptsGoToTheClusterThatBeganTheCall(t *testing.T) {
 	}
 }
 
+func TestARepeatedKeyDeliversAnExpiredRequestAgain(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint32]uint64{feature.Floor: 1, feature.ExpiredRepeats: 2} {
+		s := newStageAt(t, level)
+		s.subscribe("clerks", patientClerks())
+		s.Must(ask("q", "key", "", 0))
+		s.run()
+		s.pass(2 * time.Minute)
+		for range 2 {
+			if p := s.Must(ask("q", "key", "", 0)).GetRequestSent().Position; p != want {
+				t.Fatalf("level %d: the repeat waits for request %d, want %d", level, p, want)
+			}
+		}
+		if level == feature.ExpiredRepeats {
+			c := s.join("clerks", "c", 2)
+			s.run()
+			c.gets("2")
+			s.Must(response(2, "r"))
+			s.answered(1, "answered[3]")
+		}
+	}
+}
+
+func TestARepeatedKeyDoesNotDeliverARequestWhoseHandlerHasBegunTheWork(t *testing.T) {
+	t.Parallel()
+	s := newStageAt(t, feature.ExpiredRepeats)
+	s.subscribe("clerks", patientClerks())
+	c := s.join("clerks", "c", 2)
+	s.Must(ask("q", "key", "", 0))
+	s.run()
+	s.settle(c.settlement(1, edriv1.Settle_ACK), func(string) {}, add("charged"))
+	s.run()
+	s.pass(2 * time.Minute)
+	if p := s.Must(ask("q", "key", "", 0)).GetRequestSent().Position; p != 1 {
+		t.Errorf("the repeat waits for request %d, want 1", p)
+	}
+}
+
 func TestARepeatedKeyAsksTheClusterThatHadTheExpiredRequest(t *testing.T) {
 	t.Parallel()
 	s := newLinkedStage(t, shared)

@@ -107,16 +107,20 @@ func indexedCall(tx *core.Tx, index []byte) (*rows.Call, error) {
 // sendRepeated handles a request whose idempotency key was used before. Normally it returns the position of the earlier
 // request.
 //
-// The earlier request may have expired after a linked cluster reserved it. Only that cluster knows the outcome, so
-// sendRepeated then sends it a new attempt.
+// If the earlier request has expired, sendRepeated sends a new attempt. The attempts share one response, so the work is
+// still committed once. If a linked cluster has reserved the request, the attempt goes to that cluster.
+// There is no new attempt if a local handler has committed effects without responding: it has begun the work.
 func (m *Machine) sendRepeated(tx *core.Tx, o routerop.Send, first event.Position) (event.Position, error) {
 	c, err := rows.GetCall(tx, first)
 	if c == nil || err != nil || o.Once.Forwarded || c.Owner != rows.OwnerTimer {
 		return first, err
 	}
 	r, known, err := rows.GetRequest(tx, c.Last)
-	if err != nil || !known || r.State != rows.RequestExpired || c.Holder.IsZero() {
+	if err != nil || !known || r.State != rows.RequestExpired {
 		return c.Last, err
+	}
+	if c.Holder.IsZero() && (tx.Feature() < feature.ExpiredRepeats || c.Response != 0 || c.HasEffects) {
+		return c.Last, nil
 	}
 	o.Gather = 1
 	p, err := m.sendWithUniqueID(tx, o)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/router/internal/note"
 	"github.com/edri-io/edri/router/internal/routerop"
@@ -17,7 +18,8 @@ import (
 // effectOps are the operations that do their work twice if a handler commits them for two attempts.
 var effectOps = []uint32{ops.Append, ops.AppendLater, ops.SendRequest, ops.PutKey, ops.KeyTransaction, ops.StartRun, ops.SignalRun}
 
-// NoteRepeatedEffects emits note.Repeated if it applies to the settlement. It changes no state.
+// NoteRepeatedEffects emits note.Repeated if it applies to the settlement. It also marks the request, so that a
+// repeat of its idempotency key does not cause the effects again.
 func NoteRepeatedEffects(tx *core.Tx, o *routerop.Settle, generation uint64) error {
 	inCommit := func(op uint32) bool { return tx.Beside(op) != nil }
 	if o.Verb != routerop.VerbAck || inCommit(ops.Respond) || !slices.ContainsFunc(effectOps, inCommit) {
@@ -26,6 +28,10 @@ func NoteRepeatedEffects(tx *core.Tx, o *routerop.Settle, generation uint64) err
 	c, err := rows.GetCall(tx, o.Position)
 	if c != nil && c.First != o.Position {
 		tx.Note(note.Repeated{Generation: generation, First: c.First, Retry: o.Position})
+	}
+	if c != nil && c.Owner == rows.OwnerTimer && !c.HasEffects && tx.Feature() >= feature.ExpiredRepeats {
+		c.HasEffects = true
+		rows.PutCall(tx, c)
 	}
 	return err
 }

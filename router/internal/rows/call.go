@@ -16,7 +16,7 @@ import (
 // first attempt, so new rows are adjacent in the table. The stored layout is:
 //
 //	version | uvarints: 0, last, answered, response, keep, until, ClaimedBy, ClaimedAt | owner |
-//	texts: hash, holder, index
+//	texts: hash, holder, index | if HasEffects: 1
 //
 // Each later attempt has a row that points to the call's row:
 //
@@ -38,6 +38,9 @@ type Call struct {
 	// Index is the key of the row by which a retry from a linked cluster finds this record. It is empty if the request
 	// began in this cluster.
 	Index string
+	// HasEffects says that a handler has committed effects for an attempt without responding. It is recorded for calls
+	// with OwnerTimer, from feature.ExpiredRepeats on.
+	HasEffects bool
 }
 
 // These values of Call.Owner say what deletes the rows of a request's attempts: a timer, or the run that sent it.
@@ -60,7 +63,11 @@ func PutCall(tx *core.Tx, c *Call) {
 	}
 	row = wire.AppendText(append(row, c.Owner), c.Hash[:])
 	row = wire.AppendText(row, c.Holder[:])
-	tx.Put(CallKey(c.First), wire.AppendText(row, c.Index))
+	row = wire.AppendText(row, c.Index)
+	if c.HasEffects {
+		row = append(row, 1)
+	}
+	tx.Put(CallKey(c.First), row)
 }
 
 // PutAttempt records the request at p as the latest retry in c. The caller must then store c with PutCall.
@@ -110,6 +117,7 @@ func readCall(get func(key []byte) ([]byte, error), attempt event.Position) (*Ca
 	copy(c.Hash[:], r.Text())
 	copy(c.Holder[:], r.Text())
 	c.Index = string(r.Text())
+	c.HasEffects = r.More() && r.Byte() == 1
 	return c, r.Done(ErrCorrupt, "call")
 }
 
