@@ -39,6 +39,11 @@ type Plan struct {
 // Commit returns the commit that deletes the events and tells their readers.
 func (p Plan) Commit(waiter uint64) []byte { return InternalCommit(p.op, p.body, waiter) }
 
+// AsDependent returns the operation for StateMachine.Dependents. It purges the events at the given positions.
+func (p Plan) AsDependent(purges []event.Position) Leftover {
+	return Leftover{Op: p.op, Body: p.body, Purges: purges}
+}
+
 // PlanPurge is like PurgeCommit, but also finds the readers that still need the purged events. It returns the same
 // errors as View.Losses.
 func (v *View) PlanPurge(stream string, before event.Revision, through event.Position) (Plan, error) {

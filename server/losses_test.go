@@ -35,3 +35,20 @@ func TestLossesAreHiddenFromStrangersAndTheirDismissalIsAudited(t *testing.T) {
 	}
 	g.wantAudit("token/ann", `edri.control.losses_dismissed {"subscription":"s"}`)
 }
+
+func TestAPurgeOfAnOpeningEventRecordsTheLossOfTheTunnelsMessages(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	u := tunneler{t, g.ctx, g.admin, g.admin}
+	must[client.SubscriptionInfo](t)(g.admin.CreateSubscription(g.ctx, event.Subscription{Name: "s", Filter: event.Filter{Exact: map[string]string{"type": "edri.tunnel.message"}}}, managers.Start{Now: true}))
+	u.echoes(u.open(u.serve(echoText), client.TunnelOptions{Kept: true, Stream: "chat"}), "hello")
+	g.fine(g.admin.PurgeStream(g.ctx, "chat", 2))
+	var lost uint64
+	for loss, err := range g.admin.Losses(g.ctx, client.LossQuery{Kind: "subscription", Name: "s"}) {
+		g.fine(err)
+		lost += loss.Events
+	}
+	if lost != 2 {
+		t.Errorf("the subscription has lost %d events, want the message and its echo", lost)
+	}
+}

@@ -79,6 +79,46 @@ func (t *Tunnel) writtenStreams() (streams []string) {
 	return streams
 }
 
+// dependents implements core.StateMachine.Dependents. purgeAll tells nobody of the messages that it purges. So the
+// messages that another reader still needs get a purge of their own first, which records the reader's loss.
+func dependents(v *core.View, stream string, through event.Position) (list []core.Leftover, _ error) {
+	for t, err := range List(v, 0) {
+		if err != nil || t.ID > through {
+			return list, err
+		}
+		if t.Stream != stream {
+			continue
+		}
+		for _, messages := range t.writtenStreams() {
+			purge, err := purgeIfNeeded(v, messages)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, purge...)
+		}
+	}
+	return list, nil
+}
+
+// purgeIfNeeded returns the purge of a stream of messages, or nothing if only their tunnel needs them.
+func purgeIfNeeded(v *core.View, stream string) ([]core.Leftover, error) {
+	head, err := v.Stream(stream)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := v.PlanPurge(stream, head.Revision+1, head.Position)
+	if err != nil || !slices.ContainsFunc(plan.Losses, func(l core.Loss) bool { return l.Kind != event.KindTunnel }) {
+		return nil, err
+	}
+	var positions []event.Position
+	r := v.Journal().Read(log.Query{Stream: stream})
+	defer r.Close()
+	for r.Next() {
+		positions = append(positions, r.Record().Position)
+	}
+	return []core.Leftover{plan.AsDependent(positions)}, r.Err()
+}
+
 // purgeAll implements core.StateMachine.Lose. It purges the data of all tunnels whose opening events are being purged.
 func (m *machine) purgeAll(tx *core.Tx, d core.Deletion, l core.Loss) error {
 	list, err := openedIn(tx, d.Stream, l.From, l.To)

@@ -35,7 +35,7 @@ type machine struct {
 var _ timers.Owner = (*machine)(nil)
 
 func (m *machine) stateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Needs: needs, Owner: owner, Losses: losses, Lose: m.purgeAll, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Needs: needs, Owner: owner, Losses: losses, Lose: m.purgeAll, Dependents: dependents, Ops: []core.Row{
 		core.Op(ops.OpenTunnel, "open_tunnel", decodeOpen, m.checkOpen, m.open).NeedsIn(rightsToOpen),
 		core.Op(ops.AttachTunnel, "attach_tunnel", decodeAttach, m.checkAttach, m.attach).Needs(rightsToAttach),
 		core.Op(ops.WriteTunnel, "write_tunnel", frames.DecodeWrite, checkWrite, m.write).NeedsIn(rightsToWrite),
