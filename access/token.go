@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -68,6 +69,31 @@ func (a *Access) HasToken(name string) bool {
 		}
 	}
 	return false
+}
+
+// Expiring returns the tokens that end soon, and that no token with the same name outlasts. The first to end comes
+// first. A token ends soon in the last sixth of its life, but not more than a week before its end. A token that was made
+// for less than a day is meant to end, and does not count.
+func (a *Access) Expiring(now time.Time) []Token {
+	const day = 24 * time.Hour
+	last := map[string]Token{}
+	for _, part := range &a.known.Load().tokens {
+		for _, t := range part {
+			other, has := last[t.Name]
+			if !has || t.Ends.IsZero() || !other.Ends.IsZero() && t.Ends.After(other.Ends) {
+				last[t.Name] = t
+			}
+		}
+	}
+	var list []Token
+	for _, t := range last {
+		life, left := t.Ends.Sub(t.Made), t.Ends.Sub(now)
+		if life >= day && left > 0 && left < min(7*day, life/6) {
+			list = append(list, t)
+		}
+	}
+	slices.SortFunc(list, func(a, b Token) int { return cmp.Or(a.Ends.Compare(b.Ends), strings.Compare(a.Name, b.Name)) })
+	return list
 }
 
 // Tokens lists all tokens by name, and those of a name by when they were made.

@@ -42,3 +42,26 @@ func TestTokensAreKnownByTheirHashUntilTheyEnd(t *testing.T) {
 	known(first, now, false)
 	known(second, now, true)
 }
+
+func TestATokenExpiresSoonUnlessAnotherOfItsNameOutlastsIt(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	n := newNode(t)
+	n.must(AddToken(t.Context(), n, Token{Hash: Key{9}, Name: "endless"}))
+	made := n.rights.known.Load().tokens[9][Key{9}].Made
+	for i, token := range []struct {
+		name string
+		life time.Duration
+	}{{"alone", 90 * day}, {"endless", 90 * day}, {"renewed", 90 * day}, {"renewed", 180 * day}, {"brief", time.Hour}} {
+		n.must(AddToken(t.Context(), n, Token{Hash: Key{byte(i)}, Name: token.name, Ends: made.Add(token.life)}))
+	}
+	for after, want := range map[time.Duration]string{59 * time.Minute: "", 82 * day: "", 84 * day: "alone", 91 * day: "", 179 * day: "renewed"} {
+		got := ""
+		for _, token := range n.rights.Expiring(made.Add(after)) {
+			got += token.Name
+		}
+		if got != want {
+			t.Errorf("after %v: got %q, want %q", after, got, want)
+		}
+	}
+}

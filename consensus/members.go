@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/consensus/internal/succession"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/objects"
 )
 
 // members is the part of a node that finds the cluster and the other members. It also adds, replaces and removes
@@ -53,6 +54,7 @@ func newMembers(s shared.Env, cfg Config, peers membersNetwork, storage *files.F
 		self: self{
 			name: cfg.Name, principal: principal, address: cfg.RaftAdvertise, peers: cfg.Peers, seeds: cfg.Seeds, replace: cfg.Replace,
 			process: rand.Text(), level: cfg.FeatureLevel, election: cfg.ElectionTimeout, bootstrapDelay: cfg.BootstrapDelay,
+			staysAlone: cfg.StaysAlone, archive: cfg.Archive.Store,
 		},
 		isEmpty:     storage.IsEmpty,
 		resyncing:   storage.Resyncing,
@@ -90,6 +92,8 @@ type self struct {
 	election      time.Duration // Raft's election timeout
 
 	bootstrapDelay time.Duration
+	staysAlone     bool
+	archive        objects.Store // nil if there is none
 }
 
 // membersNetwork has the methods of Network that the type members uses.

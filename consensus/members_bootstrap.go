@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus/internal/datadir"
+	"github.com/edri-io/edri/consensus/internal/keeper"
+	"github.com/edri-io/edri/event"
 )
 
 // discoverInterval is how often a node asks its peers again while it has not found its cluster.
@@ -70,7 +73,24 @@ func (ms *members) createCluster() error {
 			return ErrForeignDisk
 		}
 	}
+	if err := ms.refuseUsedArchive(); err != nil {
+		return err
+	}
 	return ms.bootstrap(ms.firstConfiguration())
+}
+
+// refuseUsedArchive returns an error if the archive has the backups of a cluster. This node then has probably lost its
+// data, or its volume is not mounted.
+func (ms *members) refuseUsedArchive() error {
+	if ms.self.archive == nil {
+		return nil
+	}
+	others := keeper.OtherClusters(ms.env.Lifetime, ms.self.archive, event.Epoch{})
+	if len(others) == 0 {
+		return ms.env.Lifetime.Err()
+	}
+	return fmt.Errorf("this node has no data, but its archive has the backups of a cluster (epoch %s); mount the data directory, "+
+		"or run 'edri restore --archive'. To create a new cluster, give it an archive of its own", strings.Join(others, ", "))
 }
 
 type decision int

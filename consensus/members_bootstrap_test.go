@@ -149,6 +149,27 @@ func TestStateAheadOfTheRaftLogIsCorruption(t *testing.T) {
 	})
 }
 
+func TestANodeThatCouldCreateASecondClusterRefusesToGrow(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := onlyFirst(t, "n1")
+		defer c.endAll()
+		c.end("n1", false)
+		c.tune = func(name string, cfg *consensus.Config) { cfg.StaysAlone = name == "n1" }
+		c.start("n1")
+		c.eventually("all are ready", c.allReady)
+		c.names = append(c.names, "n2")
+		if _, err := c.startToFail("n2"); err == nil || !strings.Contains(err.Error(), "give it the setting 'join'") {
+			t.Errorf("got %v, want a refusal", err)
+		}
+		c.end("n1", false)
+		c.tune = nil
+		c.start("n1")
+		c.start("n2")
+		c.eventuallyMembers("n1 n2")
+	})
+}
+
 func TestEmptiedFirstNodeStopsBeforeItCreatesACluster(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

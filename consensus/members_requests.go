@@ -171,6 +171,11 @@ func (ms *members) beginJoin(ctx context.Context, known knownMembers, q memberRe
 				s.ID, datadir.NodeName(id))
 		}
 	}
+	if change.Kind == core.ChangeJoin && ms.self.staysAlone && len(known.servers) == 1 {
+		return memberReply{}, event.Errorf(event.CodeInvalid, "the setting 'peers' of %s names no other node, so that node would create a "+
+			"second cluster if it lost its disk; give it the setting 'join' with the API URLs of the new nodes, restart it, and start this node again",
+			ms.self.name)
+	}
 	return ms.begin(ctx, known, change, q.Server)
 }
 

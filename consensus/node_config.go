@@ -121,6 +121,9 @@ type Config struct {
 	// BootstrapDelay is how long a node without data, whose only peer is itself, waits before it creates a cluster. If
 	// the node has lost its disk, the members of its old cluster call it meanwhile, and it stops. The default is 0.
 	BootstrapDelay time.Duration
+	// StaysAlone makes a cluster that has only this node refuse further members. It is for a node that creates a
+	// cluster by itself: after the loss of its disk, that node could not tell that other members exist.
+	StaysAlone bool
 }
 
 func (c Config) normalise() (Config, error) {

@@ -47,8 +47,6 @@ func (c *Config) checkArchive() *problem {
 		return &problem{"archive", err}
 	case c.ArchiveSecret != "" && !bucket:
 		return wrong("archive-secret", "is only for a bucket; set archive to s3://BUCKET/PREFIX")
-	case c.ArchiveMustFinish && c.Archive == "":
-		return wrong("archive-must-finish", "needs archive; set archive to a folder or a bucket")
 	case c.Archive != "" && !bucket && isInside(c.Archive, c.DataDir):
 		return wrong("archive", "is inside data-dir, and would be lost with it; name a folder on another disk")
 	}

@@ -1,12 +1,14 @@
 package server
 
 import (
+	"context"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/internal/base/slow"
 )
@@ -68,14 +70,10 @@ func TestANodeLogsItsEndpointAndWarnsOfAnotherInTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestANodeWhoseArchiveMustFinishExitsWithAnErrorIfItsLastUploadFails(t *testing.T) {
+func TestANodeExitsWithAnErrorIfItsLastUploadFails(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	cfg := single(t)
-	cfg.ArchiveMustFinish = true
-	if p := cfg.checkArchive(); p == nil || p.setting != "archive-must-finish" {
-		t.Errorf("without an archive: got %v", p)
-	}
 	cfg.Archive = filepath.Join(t.TempDir(), "mount")
 	s := start(t, cfg)
 	s.get(t, "/metrics", func(_ int, metrics string) bool {
@@ -83,5 +81,29 @@ func TestANodeWhoseArchiveMustFinishExitsWithAnErrorIfItsLastUploadFails(t *test
 	})
 	if err := s.stop(); ExitCode(err) != 1 {
 		t.Errorf("got exit code %d and %v, want 1", ExitCode(err), err)
+	}
+}
+
+func TestAnEmptyNodeCreatesNoClusterIfItsArchiveHasOne(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	cfg := single(t)
+	cfg.Archive = t.TempDir()
+	s := start(t, cfg)
+	s.get(t, "/metrics", func(int, string) bool {
+		return len(must[[]string](t)(filepath.Glob(filepath.Join(cfg.Archive, "*", "bases", "[0-9]*")))) > 0
+	})
+	if err := s.stop(); err != nil {
+		t.Fatal(err)
+	}
+	cfg.DataDir = t.TempDir()
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	logged := must[*os.File](t)(os.Create(filepath.Join(t.TempDir(), "log")))
+	defer logged.Close()
+	emptied := must[*Server](t)(New(cfg, Options{Logger: slog.New(slog.NewTextHandler(logged, nil)), Exit: func(int) { cancel() }}))
+	_ = emptied.Run(ctx) // the log has the reason
+	if got := string(must[[]byte](t)(os.ReadFile(logged.Name()))); !strings.Contains(got, "its archive has the backups of a cluster") {
+		t.Errorf("the log has no refusal:\n%s", got)
 	}
 }

@@ -101,7 +101,7 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 		"push-proxy": "http://proxy.test:3128", "push-proxy-secret": "proxy.login", "push-proxy-except": "example.org",
 		"archive": "/archive", "archive-secret": "bucket.key", "archive-lag": "1s", "backup-key": "backup.key",
 		"push-allow": "127.0.0.0/8,::1/128", "log-level": "debug", "log-format": "json", "archive-check-budget": "2GiB", "hold-feature-level": "true",
-		"archive-must-finish": "true",
+		"archive-must-finish": "false",
 		"max-event-bytes":     "10KiB", "max-commit-bytes": "2MiB", "max-commit-ops": "7", "dedup-window": "5",
 		"segment-bytes": "1MiB", "retention-age": "1d", "flush-interval": "1s", "session-ttl": "2h",
 		"catchup-rate": "2MiB", "scrub-rate": "1MiB", "scrub-interval": "1h",
@@ -118,10 +118,9 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 		"oidc-groups-claim": {"oidc-issuer": "https://login.example.org", "oidc-audience": "edri"},
 		"oidc-audience":     {"oidc-issuer": "https://login.example.org"},
 
-		"archive-secret":      {"archive": "s3://backup/edri?endpoint=http://127.0.0.1:1"},
-		"archive-must-finish": {"archive": "/archive"},
-		"push-proxy-secret":   {"push-proxy": values["push-proxy"]},
-		"push-proxy-except":   {"push-proxy": values["push-proxy"]},
+		"archive-secret":    {"archive": "s3://backup/edri?endpoint=http://127.0.0.1:1"},
+		"push-proxy-secret": {"push-proxy": values["push-proxy"]},
+		"push-proxy-except": {"push-proxy": values["push-proxy"]},
 	}
 	files := map[string]string{}
 	for _, name := range []string{"tls-cert", "tls-key", "tls-client-ca", "peer-cert", "peer-key", "peer-ca"} {

@@ -217,6 +217,7 @@ func (s *Server) nodeConfig(opts Options) consensus.Config {
 	}
 	return consensus.Config{
 		Name: c.NodeID, Dir: c.DataDir, Peers: peers, Seeds: seeds, Replace: c.Replace, BootstrapDelay: c.bootstrapDelay(),
+		StaysAlone: seeds == nil && len(peers) == 1,
 		RaftListen: c.RaftListen, RaftAdvertise: c.raftAddress(), APIURL: c.APIURL(),
 		Limits:        c.Limits,
 		FlushInterval: c.FlushInterval, SegmentBytes: c.SegmentBytes, Window: c.DedupWindow, SessionTTL: c.SessionTTL,
@@ -279,6 +280,7 @@ func (s *Server) serve(ctx context.Context) <-chan error {
 		port = s.certs.listener(port, s.cfg.Insecure, s.cfg.HeaderTimeout)
 		s.tasks.Go(func() { s.certs.run(ctx, s.node, s.logger) })
 	}
+	s.tasks.Go(func() { s.watchTokens(ctx) })
 	if s.rights.login != nil {
 		s.tasks.Go(func() { s.rights.login.Run(ctx) })
 	}

@@ -155,7 +155,7 @@ var settings = []Setting{
 		func(c *Config) *time.Duration { return &c.ArchiveLag }),
 	size("archive-check-budget", "1GiB", mib, 1<<50, "amount of old archive data that the leader downloads again each day to detect corruption",
 		func(c *Config) *int64 { return &c.ArchiveCheckBudget }),
-	{Name: "archive-must-finish", Default: "false",
+	{Name: "archive-must-finish", Default: "true",
 		Doc: "exit with an error if the node is stopped and the archive may lack its last writes",
 		set: func(c *Config, s string) (err error) { c.ArchiveMustFinish, err = parseBool(s); return err },
 		get: func(c *Config) string { return strconv.FormatBool(c.ArchiveMustFinish) }},

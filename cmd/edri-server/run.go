@@ -21,8 +21,9 @@ func (p *program) runCommand() *cobra.Command {
 To create a cluster, start each node with the same --peers: the Raft addresses of all
 nodes. To add a node later, start it with --join and the API URL of any member. The new
 node copies the cluster's data, and then becomes a voting member. If the new node takes
-the place of an old node, also give --replace. To restart a node, run the same command
-again.
+the place of an old node, also give --replace. Before a cluster of one node can grow,
+restart that node with --join and the API URLs of the new nodes. To restart a node, run
+the same command again.
 
 A setting comes from the first of these places that has it:
   1. its flag                     --node-id

@@ -96,6 +96,9 @@ func (b *bench) capped(ctx context.Context) (err error) {
 
 // joinOthers adds nodes to the first, and waits until all of them vote.
 func (b *bench) joinOthers(ctx context.Context) error {
+	if err := b.cluster.AllowGrowth(ctx); err != nil {
+		return err
+	}
 	for range b.nodes - 1 {
 		n, err := b.cluster.Join()
 		if err == nil {

@@ -120,6 +120,19 @@ func (c *Cluster) arguments(n *Node, others ...string) []string {
 	return slices.Concat(args, others, c.cfg.Args)
 }
 
+// AllowGrowth restarts the only node with --join, as an operator does before other nodes can join it.
+func (c *Cluster) AllowGrowth(ctx context.Context) error {
+	n := c.nodes[0]
+	if _, err := n.Terminate(ctx); err != nil {
+		return err
+	}
+	n.SetArgs(func(args []string) []string { return append(slices.Clone(args), "--join", n.URL()) })
+	if err := n.Start(); err != nil {
+		return err
+	}
+	return n.WaitReady(ctx)
+}
+
 // Join starts one more node, which joins the others. Further arguments are for it
 // alone.
 func (c *Cluster) Join(args ...string) (*Node, error) {

@@ -100,8 +100,10 @@ func (k *Keeper) plan(ctx context.Context) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	cutoff := k.note.cutoff(now, state.Keep)
+	cutoff -= k.note.doubtAfter(cutoff)
 	// A base backup that was made after this check began may not be verified yet. So it must not replace older backups.
-	return newPlan(k.latest, &state, min(k.note.cutoff(now, state.Keep), k.note.Round.Began)), nil
+	return newPlan(k.latest, &state, min(cutoff, k.note.Round.Began)), nil
 }
 
 // deleteOld deletes the objects that no restore needs. A failed deletion is recorded in p.refusal, and is not returned.

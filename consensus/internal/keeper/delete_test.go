@@ -159,7 +159,8 @@ func TestAClockThatJumpsDeletesNothingEarly(t *testing.T) {
 		by             time.Duration
 		elects, undone bool
 	}{
-		{by: 23 * time.Hour}, {by: 365 * day}, {by: 365 * day, elects: true}, {by: -365 * day, undone: true}, {by: 365 * day, undone: true},
+		{by: 23 * time.Hour}, {by: 23 * time.Hour, elects: true},
+		{by: 365 * day}, {by: 365 * day, elects: true}, {by: -365 * day, undone: true}, {by: 365 * day, undone: true},
 	} {
 		t.Run(fmt.Sprintf("%+v", test), func(t *testing.T) {
 			w := newWorld(t)

@@ -18,6 +18,9 @@ type note struct {
 	Round   round  `json:"round"`
 	Checked int64  `json:"checked,omitempty"` // when the last periodic check ended
 	Jumps   []jump `json:"jumps,omitempty"`   // forward jumps of the clock, oldest first
+	// Doubt is the longest recent time between the last save of one leader and the first reading of the next. The clock may
+	// have jumped by that much. Such times are not added up, or no object would expire while leaders change often.
+	Doubt jump `json:"doubt,omitzero"`
 
 	Bases      map[string]knownBase `json:"bases,omitempty"`      // base backups of this epoch that must exist
 	Damaged    map[string]bool      `json:"damaged,omitempty"`    // files that failed their last check
@@ -99,6 +102,9 @@ func (k *Keeper) readClock(ctx context.Context) (int64, error) {
 	if k.clockOffset == 0 {
 		skipped = now - k.note.Saved
 		if skipped <= int64(min(day, k.note.Round.Keep))+minJump {
+			if skipped >= minJump {
+				k.note.Doubt = jump{To: now, By: max(skipped, k.note.doubtAfter(k.note.cutoff(now, k.note.Round.Keep)))}
+			}
 			skipped = 0
 		}
 	}
@@ -124,4 +130,12 @@ func (n *note) cutoff(now int64, keep time.Duration) int64 {
 		cutoff -= j.By
 	}
 	return cutoff
+}
+
+// doubtAfter returns the length of a jump that the clock may have made unnoticed after the given time.
+func (n *note) doubtAfter(since int64) int64 {
+	if n.Doubt.To <= since {
+		return 0
+	}
+	return n.Doubt.By
 }

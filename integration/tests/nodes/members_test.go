@@ -26,6 +26,7 @@ func TestClusterGrowsAndShrinksUnderLoad(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, 1)
 	ctx := harness.Within(t, 2*time.Minute)
+	harness.Must(t, c.AllowGrowth(ctx))
 	w, l := harness.StartLoad(t, c, 8)
 	for _, size := range []int{3, 5} {
 		for len(c.Nodes()) < size {
