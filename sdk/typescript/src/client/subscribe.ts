@@ -87,7 +87,7 @@ export async function subscribe(
     // Without a target the cluster keeps the stored one, and its maker.
     const createSubscription = { name, config: { ...was, ...named, target }, start: encodeStart(start), ensure: was !== undefined };
     try {
-      if (was && removesOnPurpose(was, { ...options, types, typePrefix, target, remove }))
+      if (was && removesOnPurpose(was, named, { ...options, target, remove }))
         await sessions.commit([{ updateSubscription: { name, config: createSubscription.config, force: true } }]);
       else if (needsCreate) await transport.call("Subscriptions/Create", createSubscription);
       else await sessions.commit([{ createSubscription }]);
@@ -125,11 +125,11 @@ export async function subscribe(
 }
 
 /** Reports whether the call names a removal, and leaves out nothing that the node would refuse to remove. */
-function removesOnPurpose(was: Config, { target, ...options }: SubscribeOptions): boolean {
+function removesOnPurpose(was: Config, named: Config, { target, ...options }: SubscribeOptions): boolean {
   const replacesFilter = options.filter !== undefined || (options.remove || []).includes("types");
   const removes = replacesFilter || [options.where, options.stream, options.streamPrefix].includes("");
   const omitsPrefix = was.streamPrefix && options.streamPrefix === undefined;
-  const omitsTypes = was.filter?.includes('"type"') && !replacesFilter && !options.types?.length && !options.typePrefix;
+  const omitsTypes = was.filter?.includes('"type"') && !named.filter?.includes('"type"') && !replacesFilter;
   const omitsSecret = target && (["secret", "headers"] as const).some((name) => was.target?.[name] && !target[name]);
   return removes && !omitsPrefix && !omitsTypes && !omitsSecret;
 }

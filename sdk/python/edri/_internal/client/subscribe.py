@@ -113,7 +113,7 @@ async def subscribe(
             break
         create = {"name": name, "config": config, "start": start, "ensure": bool(found)}
         try:
-            if _removes_on_purpose(was, named, selection):
+            if _removes_on_purpose(was, config, named, selection):
                 await sessions.commit([encode({"updateSubscription": {"name": name, "config": config, "force": True}})])
             elif needs_call:
                 await transport.call("Subscriptions/Create", create)
@@ -158,12 +158,12 @@ async def subscribe(
         )
 
 
-def _removes_on_purpose(was: Message, named: Message, selection: Selection) -> bool:
+def _removes_on_purpose(was: Message, config: Message, named: Message, selection: Selection) -> bool:
     """Reports whether the call names a removal, and leaves out nothing that the node would refuse to remove."""
     replaces_filter = selection.filter is not None or selection.removes_types
     removes = replaces_filter or "" in (selection.stream_prefix, named.get("where"), named.get("stream"))
     omits_prefix = was.get("streamPrefix") and selection.stream_prefix is None
-    omits_types = '"type"' in was.get("filter", "") and not (replaces_filter or selection.types or selection.prefixes)
+    omits_types = '"type"' in was.get("filter", "") and '"type"' not in config["filter"] and not replaces_filter
     omits_secret = "target" in named and any(name in was.get("target", {}) and name not in named["target"] for name in ("secret", "headers"))
     return bool(was) and removes and not (omits_prefix or omits_types or omits_secret)
 
