@@ -63,31 +63,34 @@ func anIgnoredRefusalFailsTheAttempt(u tunneler) {
 	u.receives(c, "second")
 }
 
-// isGivenUp checks that a handler of one message ends its tunnel with a refusal.
-func isGivenUp(u tunneler, refusal string, handle func(context.Context, *textHandler)) {
+// isGivenUp checks that a handler gets a refusal, and that the tunnel is given up although the handler ignores it.
+func isGivenUp(u tunneler, refusal string, handle func(context.Context, *textHandler) error) {
+	refused := make(chan error, 1)
 	c := u.open(u.serve(func(ctx context.Context, h *textHandler) error {
 		for range h.Receive() {
-			handle(ctx, h)
+			refused <- handle(ctx, h)
 		}
 		return nil
 	}), keptTunnel)
 	u.ok(errors.Join(c.Send("a"), c.CloseSend()))
-	if m, err := c.Next(); err == nil || !strings.Contains(err.Error(), refusal) {
-		u.Errorf("got %q and %v, want an error with %q", m, err, refusal)
+	if err := <-refused; err == nil || !strings.Contains(err.Error(), refusal) {
+		u.Errorf("the handler got %v, want an error with %q", err, refusal)
+	}
+	if m, err := c.Next(); err == nil || !strings.Contains(err.Error(), "given up") {
+		u.Errorf("the caller got %q and %v, want that the tunnel is given up", m, err)
 	}
 }
 
 func aLateReplyIsRefused(u tunneler) {
-	isGivenUp(u, "replies after it has committed", func(_ context.Context, h *textHandler) {
-		_ = h.Commit(managers.Effects{})
-		_ = h.Send("late")
+	isGivenUp(u, "replies after it has committed", func(_ context.Context, h *textHandler) error {
+		return errors.Join(h.Commit(managers.Effects{}), h.Send("late"))
 	})
 }
 
 func effectsThatWouldBeLostAreRefused(u tunneler) {
-	isGivenUp(u, "pass them to Commit", func(ctx context.Context, h *textHandler) {
+	isGivenUp(u, "pass them to Commit", func(ctx context.Context, h *textHandler) error {
 		managers.EffectsFrom(ctx).Emit("s", "booked", 1)
-		_ = h.Commit(managers.Effects{})
+		return h.Commit(managers.Effects{})
 	})
 }
 

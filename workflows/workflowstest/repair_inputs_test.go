@@ -210,3 +210,17 @@ func TestARunThatRepeatsAFailedRunGetsItsUnreadSignals(t *testing.T) {
 		}
 	}, mailOneWord)
 }
+
+func TestAResetReportsAnEventThatCameAfterTheRunHadEnded(t *testing.T) {
+	waits := workflows.Define("waits", 1, func(ctx workflows.Context, _ any) (int, error) {
+		return workflows.First(ctx, workflows.NextEvent(ctx, workflows.Match{Type: "paid"}), workflows.After(ctx, time.Minute))
+	})
+	inWorld(t, func(w *world) {
+		w.start("waits")
+		time.Sleep(time.Hour)
+		w.Append("payments", event.Event{ID: "1", Source: "/bank", Type: "refunded"})
+		w.succeeds(w.refusalOfReset(false))
+		w.Append("payments", event.Event{ID: "2", Source: "/bank", Type: "paid"})
+		wantRefusal(w, w.refusalOfReset(false), "would miss the event paid at position")
+	}, waits)
+}

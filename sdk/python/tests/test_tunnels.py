@@ -137,7 +137,7 @@ class Tunnels(AppCase):
         await self.handle(late)
         async with await self.aio.open_tunnel(self.event(), kept=True) as tunnel:
             await tunnel.send("a")
-            with self.assertRaisesRegex(edri.Error, "replies after it has committed"):
+            with self.assertRaisesRegex(edri.Problem, "given up"):
                 await tunnel.receive()
 
     async def test_each_end_learns_that_the_other_has_failed(self):

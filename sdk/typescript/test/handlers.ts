@@ -163,7 +163,7 @@ test("a reply after a commit is refused", async (t) => {
   await tunnel.send("a");
   deepEqual(await take(tunnel, 1), ["a"]);
   await tunnel.send("late");
-  await rejects(take(tunnel), { message: /replies after it has committed/ });
+  await rejects(take(tunnel), { message: /given up/ });
   await tunnel.close();
 });
 

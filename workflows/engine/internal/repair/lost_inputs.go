@@ -71,17 +71,38 @@ func (l *lostInputs) read(r *rows.Run, restarted []*operation, isChild bool) err
 			}
 		}
 	}
-	return l.eachInput(r, func(kind string, data []byte) {
+	received := map[uint64]bool{}
+	err := l.eachInput(r, func(kind string, data []byte) {
 		switch {
 		case kind == workflows.KindSignal && isChild:
 			l.received = append(l.received, signalTo{string(r.ID), jsonread.TextIn(data, "name")})
 		case kind == workflows.KindEvent && jsonread.Member(data, "event").Kind != 0:
+			received[jsonread.NumberOf(data, "seq")] = true
 			if typ, ok := awaited[jsonread.NumberOf(data, "seq")]; ok {
 				l.risk(workflows.RiskDecided, r, "run %s would forget the event %s at position %d and wait for a new one, "+
 					"so that event must be sent again when the run waits", r.ID, typ, jsonread.NumberOf(data, "position"))
 			}
 		}
 	})
+	for _, o := range restarted {
+		if _, ok := awaited[o.seq]; ok && !received[o.seq] && r.Status != rows.StatusRunning && err == nil {
+			err = l.checkMissedEvent(r, o)
+		}
+	}
+	return err
+}
+
+// checkMissedEvent adds a risk if the event of a wait has come, although too late for the ended run r.
+func (l *lostInputs) checkMissedEvent(r *rows.Run, wait *operation) error {
+	if wait.position == 0 { // An earlier reset has restarted the wait, and the code has not asked for it again.
+		return nil
+	}
+	found, _, err := l.searchAwaited(r, wait, uint64(wait.position))
+	if found != nil && len(found.Data) > 0 {
+		l.risk(workflows.RiskDecided, r, "run %s would miss the event %s at position %d, which came after its wait had ended, "+
+			"so that event must be sent again when the run waits", r.ID, wait.name, found.Appended().Position)
+	}
+	return err
 }
 
 // readRestartedChild checks a child, and its predecessors if it has continued as new.

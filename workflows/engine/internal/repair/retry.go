@@ -294,25 +294,37 @@ func (p *planner) repeatsByName(name string, o *operation) bool {
 // continueWait plans the retry for a run's unfinished wait for an event. It searches the journal for that event now, so
 // that the new run gets events and timers in time order.
 func (p *planner) continueWait(r *rows.Run, open *openWork, o *operation) (runop.KeptWork, error) {
+	after := cmp.Or(jsonread.NumberOf(o.data, "after"), uint64(o.position))
+	if p.ask.Preview {
+		return runop.KeptWork{Mode: runop.KeptWait, Value: after}, nil
+	}
+	found, after, err := p.searchAwaited(r, o, after)
+	if found != nil {
+		open.settle(o, found.Stamp, workflows.KindEvent, waits.ReceivedEntry(o.seq, found.Appended(), found.Data, found.Failed))
+	}
+	return runop.KeptWork{Mode: runop.KeptWait, Value: after}, err
+}
+
+// searchAwaited returns the first event after a position that a wait selects, or nil. It also returns the position up to
+// which the journal has no such event.
+func (p *planner) searchAwaited(r *rows.Run, o *operation, after uint64) (*waits.Finding, uint64, error) {
 	a := waits.Awaited{Filter: jsonread.Member(o.data, "filter").Raw, Match: jsonread.Member(o.data, "match").Raw, Prefix: []byte(jsonread.TextIn(o.data, "stream_prefix"))}
-	typ := jsonread.TextIn(o.data, "type")
-	after, end := cmp.Or(jsonread.NumberOf(o.data, "after"), uint64(o.position)), uint64(p.v.Journal().Last())
-	for after < end && !p.ask.Preview && typ != "" {
+	typ, end := jsonread.TextIn(o.data, "type"), uint64(p.v.Journal().Last())
+	for after < end && typ != "" {
 		found := waits.Finding{Number: r.Number, Through: end}
 		query, selects, err := found.SearchFor(typ, &a, event.Position(after))
 		if err == nil {
 			err = found.Find(p.v, query, selects)
 		}
 		if err != nil {
-			return runop.KeptWork{}, err
+			return nil, after, err
 		}
 		if len(found.Data)+len(found.Failed) > 0 {
-			open.settle(o, found.Stamp, workflows.KindEvent, waits.ReceivedEntry(o.seq, found.Appended(), found.Data, found.Failed))
-			break
+			return &found, after, nil
 		}
 		after = found.Through
 	}
-	return runop.KeptWork{Mode: runop.KeptWait, Value: after}, nil
+	return nil, after, nil
 }
 
 // warnOfWaits warns that the other concurrent branches of the run's code may have missed events since the failure; see
