@@ -44,13 +44,16 @@ func TestAClusterWhoseDisksWereSetBackDoesNotContinueTheArchive(t *testing.T) {
 	})
 }
 
-func TestANodeThatStartsEmptyBesideItsArchiveWarns(t *testing.T) {
+func TestANodeThatStartsEmptyWhileItsArchiveIsAwayWarnsLater(t *testing.T) {
 	withArchive(t, 1, func(c *archivedCluster) {
 		c.begin()
 		lost := c.catalog().Epoch.String()
 		c.endAll()
 		c.dir = simDir(c.T)
+		c.bucket.Set(objectstest.Away)
 		c.startAll()
+		c.leading()
+		c.bucket.heal()
 		c.eventually("the new cluster has a base", func() bool { return c.leading().ArchiveProgress().Phase == "writing" })
 		if warnings := c.archiveStatus().Warnings; len(warnings) != 1 || !strings.Contains(warnings[0], "(epoch "+lost+")") {
 			c.Errorf("got %q, want a warning about epoch %s", warnings, lost)

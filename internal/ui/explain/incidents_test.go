@@ -77,6 +77,7 @@ var alarmsByIncident = map[string][]string{
 	"unhealthy-node": {
 		`[the clock of] n1.ab is off by 1s`,
 		`[the certificate of node] n1 expires`,
+		`2 tokens [will expire soon]`,
 		`n1.ab answers heartbeats, [but its log has been stuck] at entry 9`,
 		`no such file[; retrying every] 5s`,
 		`manager m[: it does not run]`,
