@@ -6,8 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
@@ -68,7 +67,7 @@ func follows(run RunID) bool { return run.Number != 0 }
 // already.
 func (c *Client) StartRun(ctx context.Context, s workflows.Start) (run RunID, byThis bool, err error) {
 	if s.ID == "" {
-		s.ID = ids.DefaultRunID(s.Cause, uuid.Must(uuid.NewV7()).String())
+		s.ID = ids.DefaultRunID(s.Cause, uuid.NewV7().String())
 	}
 	r, err := c.commitOne(ctx, StartRunOp(s))
 	return RunID{ID: s.ID, Number: r.Run}, r.Started, err
@@ -153,7 +152,7 @@ func (c *Client) DeleteRun(ctx context.Context, run RunID) error {
 // with another name fails with id_conflict.
 func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, input []byte) ([]byte, error) {
 	if id == "" {
-		id = uuid.Must(uuid.NewV7()).String()
+		id = uuid.NewV7().String()
 	}
 	request := &edriv1.UpdateRun{Id: run.ID, Number: run.Number, UpdateId: id, Name: name, Input: string(input), Follow: follows(run)}
 	var m *edriv1.UpdateOutcome

@@ -8,8 +8,8 @@ import (
 	"os"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus/internal/datadir"
@@ -128,11 +128,7 @@ func (n *Node) open() error {
 		return err
 	}
 	// Prepare an epoch. The cluster uses it if this node becomes its first leader.
-	epoch, err := uuid.NewV7()
-	if err != nil {
-		return fmt.Errorf("make an epoch: %w", err)
-	}
-	n.leader.Epoch = event.Epoch(epoch)
+	n.leader.Epoch = event.Epoch(uuid.NewV7())
 	if n.cfg.Network == nil {
 		if n.listener, err = transport.Listen(n.cfg.RaftListen); err != nil {
 			return err

@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus/internal/datadir"
@@ -197,10 +197,7 @@ func (cfg *RestoreConfig) begin(generation string, id raft.ServerID) (r Restored
 		return r, 0, err
 	}
 	defer func() { err = errors.Join(err, state.Close()) }()
-	epoch, err := uuid.NewV7()
-	if err != nil {
-		return r, 0, fmt.Errorf("make an epoch: %w", err)
-	}
+	epoch := uuid.NewV7()
 	before := state.Meta()
 	r = Restored{
 		ServerID: string(id), Epoch: event.Epoch(epoch), Before: before.Epoch, Index: before.Index,

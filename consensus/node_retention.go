@@ -3,8 +3,7 @@ package consensus
 import (
 	"context"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -144,11 +143,8 @@ func (n *Node) purge(ctx context.Context, stream string, before event.Revision) 
 // Each node works in the background. The returned position identifies this erasure. A node has finished once the field
 // Pulse.Erased in its status has reached that position.
 func (n *Node) Erase(ctx context.Context) (event.Position, error) {
-	id, err := uuid.NewV7()
-	if err != nil {
-		return 0, err
-	}
-	err = n.writes.execute(ctx, func(waiter uint64) []byte { return core.EraseCommit(id.String(), waiter) })
+	id := uuid.NewV7()
+	err := n.writes.execute(ctx, func(waiter uint64) []byte { return core.EraseCommit(id.String(), waiter) })
 	if err != nil {
 		return 0, err
 	}

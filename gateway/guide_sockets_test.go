@@ -57,13 +57,12 @@ func shown(text string) string {
 
 // runInNode runs a page's script until it has printed a line for each pattern.
 func runInNode(t *testing.T, g *shop, script string, patterns ...string) {
-	const flag = "--experimental-websocket"
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	if err := exec.CommandContext(ctx, "node", flag, "--version").Run(); err != nil {
-		t.Skipf("needs Node 20.10 or later (%v): micromamba install nodejs", err)
+	if err := exec.CommandContext(ctx, "node", "-e", "WebSocket").Run(); err != nil {
+		t.Skipf("needs Node 26 or later (%v): micromamba install nodejs", err)
 	}
-	node := exec.CommandContext(ctx, "node", flag, "--no-warnings", "-e", fmt.Sprintf(`
+	node := exec.CommandContext(ctx, "node", "--no-warnings", "-e", fmt.Sprintf(`
 		globalThis.location = new URL(%q);
 		Object.defineProperty(globalThis, "sessionStorage", {value: {getItem() {}, setItem() {}, removeItem() {}}});
 		globalThis.WebSocket = class extends WebSocket {

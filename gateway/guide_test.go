@@ -134,7 +134,7 @@ func guideScript(t *testing.T, s *shop, script string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	if err := exec.CommandContext(ctx, "node", flag, "--version").Run(); err != nil {
-		t.Skipf("needs Node 20.18 or later (%v): micromamba install nodejs", err)
+		t.Skipf("needs Node 26 or later (%v): micromamba install nodejs", err)
 	}
 	node := exec.CommandContext(ctx, "node", flag, "--no-warnings", "-e", fmt.Sprintf(`
 		globalThis.EventSource = class extends EventSource {

@@ -148,14 +148,14 @@ func (a *advice) leaving(t *testing.T) {
 
 // The script leaves with more messages than it may send at once.
 func (a *advice) script(t *testing.T) {
-	if exec.Command("node", "--experimental-websocket", "-e", "WebSocket").Run() != nil {
-		t.Skip("needs Node 20.10 or later: install it from nodejs.org")
+	if exec.Command("node", "-e", "WebSocket").Run() != nil {
+		t.Skip("needs Node 26 or later: install it from nodejs.org")
 	}
 	run := func(code string) string {
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		defer cancel()
 		script := a.do(t, "GET", "/_edri/tunnel.js", "").text
-		out, err := exec.CommandContext(ctx, "node", "--experimental-websocket", "--no-warnings", "-e", script+"\nconst site = process.argv[1];"+code, a.url).CombinedOutput()
+		out, err := exec.CommandContext(ctx, "node", "--no-warnings", "-e", script+"\nconst site = process.argv[1];"+code, a.url).CombinedOutput()
 		if err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}

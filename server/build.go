@@ -15,7 +15,7 @@ type Build struct {
 	Version  string `json:"version"`  // such as "v1.2.0"
 	Revision string `json:"revision"` // the commit, with "+dirty" if files were modified; the version that go install fetched; or "unknown"
 	Time     string `json:"time"`     // of the revision, RFC 3339; else "unknown"
-	Go       string `json:"go"`       // such as "go1.26.0"
+	Go       string `json:"go"`       // such as "go1.27.0"
 	Platform string `json:"platform"` // such as "linux/amd64"
 }
 

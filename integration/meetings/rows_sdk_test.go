@@ -50,7 +50,7 @@ func runsInTypeScript() row {
 	r.program = func(s *site) { s.stops = append(s.stops, s.process("node", filepath.Join(scratch, "shop.mjs"))) }
 	r.prepare = func(t *testing.T) {
 		if err := installTypeScript(); err != nil {
-			t.Skipf("needs Node 20 or later, and the TypeScript compiler (%v): micromamba install nodejs", err)
+			t.Skipf("needs Node 26 or later, and the TypeScript compiler (%v): micromamba install nodejs", err)
 		}
 		check(compileTypeScript())
 	}
@@ -65,7 +65,7 @@ var installTypeScript = sync.OnceValue(func() error {
 	for _, name := range must(fs.Glob(sdk, "*.json")) {
 		check(os.WriteFile(filepath.Join(scratch, name), must(fs.ReadFile(sdk, name)), 0o600))
 	}
-	if err := inScratch("node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))"); err != nil {
+	if err := inScratch("node", "-e", "process.exit(+(parseInt(process.versions.node) < 26))"); err != nil {
 		return err
 	}
 	return inScratch("npm", "install", "--ignore-scripts", "--prefer-offline", "--no-audit", "--fetch-retries=0")

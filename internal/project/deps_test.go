@@ -322,7 +322,7 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 	t.Parallel()
 	for _, f := range []goFile{
 		{dir: "event", imports: []string{module + "/store"}},
-		{dir: "event", imports: []string{"github.com/google/uuid"}},
+		{dir: "event", imports: []string{"github.com/spf13/pflag"}},
 		{dir: "store", imports: []string{module + "/event"}},
 		{dir: "log", imports: []string{"github.com/hashicorp/raft"}},
 		{dir: "consensus/raftlog", imports: []string{module + "/log"}},
@@ -334,9 +334,9 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{dir: "server", imports: []string{"log"}},
 		{dir: "server", test: true, imports: []string{"log"}},
 		{dir: "store", imports: []string{"testing/fstest"}},
-		{dir: "internal/fault", imports: []string{"github.com/google/uuid"}},
+		{dir: "internal/fault", imports: []string{"github.com/spf13/pflag"}},
 		{dir: "schema", imports: []string{module + "/schema/check"}},
-		{dir: "schema", imports: []string{"github.com/google/uuid"}},
+		{dir: "schema", imports: []string{"github.com/spf13/pflag"}},
 		{dir: "gateway", imports: []string{module + "/internal/node/machines"}},
 		{dir: "internal/base/pace", imports: []string{module + "/internal/format/ops"}},
 		{dir: "internal/format/ops", imports: []string{module + "/core"}},

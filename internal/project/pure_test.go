@@ -53,7 +53,7 @@ var harmless = map[string]string{
 // varying are the packages by which nodes could differ, with the names that do so; nil: all.
 var varying = map[string][]string{
 	"context": nil, "net": nil, "net/http": {"Client", "Get", "Post", "DefaultClient"},
-	"math/rand": nil, "math/rand/v2": nil, "crypto/rand": nil, "github.com/google/uuid": nil,
+	"math/rand": nil, "math/rand/v2": nil, "crypto/rand": nil, "uuid": nil,
 	"time":    {"Now", "Since", "Until", "After", "AfterFunc", "Sleep", "NewTimer", "NewTicker", "Tick", "Local", "LoadLocation"},
 	"runtime": {"NumCPU", "GOMAXPROCS", "GOARCH"},
 	"os":      {"Getenv", "LookupEnv", "Environ", "Hostname", "Getpid"},

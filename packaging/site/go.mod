@@ -1,5 +1,5 @@
 module github.com/edri-io/edri/packaging/site
 
-go 1.26.0
+go 1.27.0
 
-require github.com/yuin/goldmark v1.7.13
+require github.com/yuin/goldmark v1.8.8

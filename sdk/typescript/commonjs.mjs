@@ -1,7 +1,7 @@
 // Converts the compiled package to CommonJS, for loaders that cannot require an ES module, such as Jest.
 // npm run build calls it. All other loaders get the ES modules, so that import and require share their classes.
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import ts from "typescript";
+import ts from "@typescript/typescript6"; // the last release with a stable compiler API
 
 const from = new URL("dist/src/", import.meta.url);
 const to = new URL("commonjs/", from);

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"sync"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -151,11 +151,7 @@ func WithID(e event.Event) (event.Event, error) {
 	if e.ID != "" {
 		return e, nil
 	}
-	id, err := uuid.NewV7()
-	if err != nil {
-		return e, event.Errorf(event.CodeInternal, "make an id: %v", err)
-	}
-	e.ID = id.String()
+	e.ID = uuid.NewV7().String()
 	return e, nil
 }
 

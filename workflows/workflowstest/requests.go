@@ -3,8 +3,7 @@ package workflowstest
 import (
 	"context"
 	"encoding/json"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
@@ -175,4 +174,4 @@ func (c *Cluster) query(ctx context.Context, run workflows.RunID, name string, i
 	return result, err
 }
 
-func newID() string { return uuid.Must(uuid.NewV7()).String() }
+func newID() string { return uuid.NewV7().String() }

@@ -40,5 +40,5 @@ func needsSoak(t *testing.T) {
 func needsInterpreters(t *testing.T) {
 	t.Helper()
 	harness.PythonSDK(t)
-	harness.SkipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
+	harness.SkipUnless(t, "Node 26 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 26))")
 }

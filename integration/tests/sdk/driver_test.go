@@ -62,7 +62,7 @@ func pythonDriver(t *testing.T) sdkDriver {
 
 // packedDriver packs a checkout that was never built, and installs the package offline into a new project.
 func packedDriver(t *testing.T) sdkDriver {
-	harness.SkipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
+	harness.SkipUnless(t, "Node 26 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 26))")
 	_, dir := checkOutSDK(t, "typescript")
 	harness.SkipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0")
 	harness.Must(t, os.RemoveAll(filepath.Join(dir, "node_modules"))) // npm's cache has the compiler now

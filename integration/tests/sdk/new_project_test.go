@@ -88,9 +88,9 @@ func newProjectShell(t *testing.T, language string) *harness.Shell {
 		}
 		s.Env = append(s.Env, "PIP_NO_INDEX=1", "PIP_FIND_LINKS="+filepath.Dir(wheels[0]))
 	case "typescript":
-		harness.SkipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
+		harness.SkipUnless(t, "Node 26 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 26))")
 		s.Env = append(s.Env, "npm_config_prefer_offline=true", "npm_config_audit=false", "npm_config_update_notifier=false")
-		harness.SkipUnless(t, "the TypeScript compiler", "npm", "cache", "add", "--prefer-offline", "--fetch-retries=0", "typescript@5.9.3")
+		harness.SkipUnless(t, "the TypeScript compiler", "npm", "cache", "add", "--prefer-offline", "--fetch-retries=0", "typescript@7.1.2")
 	case "go":
 		s.Env = append(s.Env, "GOPROXY=off", "GOSUMDB=off", "GOWORK=off", "CGO_ENABLED=0")
 		s.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -vet=off") // it would analyze every dependency, and make lint vets the example

@@ -91,7 +91,7 @@ var firstCompilation struct {
 // compileTypeScriptSDK returns a shell with a compiled copy of the SDK, which the test may change.
 func compileTypeScriptSDK(t *testing.T) (*harness.Shell, harness.TypeScriptSDK) {
 	t.Helper()
-	harness.SkipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
+	harness.SkipUnless(t, "Node 26 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 26))")
 	s, dir := checkOutSDK(t, "typescript")
 	s.Setenv("npm_config_offline", "true") // npm's cache has the compiler after the first compilation
 	sdk := harness.TypeScriptSDK(dir)

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import process from "node:process";
-import ts from "typescript";
+import ts from "@typescript/typescript6"; // the last release with a stable compiler API
 
 const checkout = process.argv[2];
 const exempt = readFileSync(join(checkout, ".ci/lint/exempt.txt"), "utf8").split("\n");

@@ -1,7 +1,7 @@
 // Finds the public calls and their options in the SDK's declarations, with the compiler.
 import { fileURLToPath } from "node:url";
 import * as edri from "edri";
-import ts from "typescript";
+import ts from "@typescript/typescript6"; // the last release with a stable compiler API
 
 const files = ["index", "testing"].map((name) => fileURLToPath(new URL(`../dist/src/${name}.d.ts`, import.meta.url)));
 const settings = { strict: true, types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext };

@@ -5,8 +5,8 @@ import (
 	"io"
 	"os"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
@@ -51,11 +51,7 @@ func EventFrom(a *app.App, f EventFlags) (event.Event, error) {
 		return e, cli.Usagef("--type is required")
 	}
 	if e.ID == "" {
-		id, err := uuid.NewV7()
-		if err != nil {
-			return e, fmt.Errorf("make an id: %w", err)
-		}
-		e.ID = id.String()
+		e.ID = uuid.NewV7().String()
 	}
 	e.Extensions = map[string]event.Value{}
 	err := f.AddExtensions(&e)

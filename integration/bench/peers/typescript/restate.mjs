@@ -5,13 +5,6 @@ import { createEndpointHandler, workflow } from "@restatedev/restate-sdk";
 
 const [port, server, ...serverArgs] = process.argv.slice(2);
 
-// Restate's SDK needs this function, which Node.js 20 lacks.
-Promise.withResolvers ??= () => {
-  const parts = {};
-  parts.promise = new Promise((resolve, reject) => Object.assign(parts, { resolve, reject }));
-  return parts;
-};
-
 const steps = workflow({
   name: "steps",
   handlers: {

@@ -20,23 +20,13 @@ export class ExactNumber extends Number {
 // Only a number with 16 digits, or with a long exponent, can be rounded. Ids and seeds have such digits too,
 // but a number follows a colon, a comma, a bracket or a space.
 const mayRound = /(?:^|[:,[\s])-?(?:[\d.]{16}|[\d.]+[eE][+-]?\d{3})/;
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-
-// It is made once, because a workflow's turn must not use randomness. It never leaves fromJSON.
-const mark = crypto.randomUUID();
 
 /** Like JSON.parse. But a number that would change becomes a bigint or an ExactNumber. */
 export function fromJSON(text: string): unknown {
-  const rounded: unknown = JSON.parse(text); // from here on, the text is known to be JSON
-  if (!mayRound.test(text)) return rounded;
-  // Node 20 does not show a reviver the digits of a number. So they travel in a string with a unique mark.
-  const protect = (token: string) => (token[0] === '"' || fits(token) ? token : `"${mark}${token}"`);
-  const marked = text.replace(stringOrNumber, protect);
-  if (marked.length === text.length) return rounded;
-  return JSON.parse(marked, (_, value: unknown) => {
-    if (typeof value !== "string" || !value.startsWith(mark)) return value;
-    const digits = value.slice(mark.length);
-    return isInteger(digits) ? BigInt(digits) : new ExactNumber(digits);
+  if (!mayRound.test(text)) return JSON.parse(text);
+  return JSON.parse(text, (_, value: unknown, { source = "" }: { source?: string } = {}) => {
+    if (typeof value !== "number" || fits(source)) return value;
+    return isInteger(source) ? BigInt(source) : new ExactNumber(source);
   });
 }
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
@@ -75,7 +75,7 @@ with the error's type and details.`,
 			return err
 		}
 		if id == "" {
-			id = uuid.Must(uuid.NewV7()).String()
+			id = uuid.NewV7().String()
 		}
 		return withRun(ctx, a, args[0], func(ctx context.Context, c *client.Client, run client.RunID) error {
 			ctx, stop := a.WaitFirst(ctx, client.Linearizable, 0)
