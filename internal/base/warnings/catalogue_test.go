@@ -26,8 +26,8 @@ type subject struct {
 }
 
 type entry struct {
-	Code, Meaning, Remedy, Text string
-	In                          []string
+	Code, Meaning, Remedy string
+	In                    []string
 }
 
 var places = map[string]string{"go": "Go", "python": "Python", "typescript": "TypeScript", "host": "workers in all languages", "cli": "the command line", "gateway": "the gateway"}
@@ -117,11 +117,7 @@ func goTable(t *testing.T, entries []entry) string {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "// %s\n\npackage warnings\n\nvar (\n", generated)
 	for _, e := range entries {
-		fmt.Fprintf(&b, "%s = Warning{Code: %q", goName(e.Code), e.Code)
-		if e.Text != "" {
-			fmt.Fprintf(&b, ", Text: %q", e.Text)
-		}
-		b.WriteString("}\n")
+		fmt.Fprintf(&b, "%s = Warning{Code: %q}\n", goName(e.Code), e.Code)
 	}
 	source, err := format.Source(append(b.Bytes(), ')'))
 	if err != nil {
@@ -130,19 +126,16 @@ func goTable(t *testing.T, entries []entry) string {
 	return string(source)
 }
 
-// lines returns the two lists of an SDK's table. The formats are for a code, and for a code with a value.
-func lines(entries []entry, code, pair string) (codes, texts string) {
+// lines formats the code of each entry.
+func lines(entries []entry, format string) (codes string) {
 	for _, e := range entries {
-		codes += fmt.Sprintf(code, e.Code)
-		if e.Text != "" {
-			texts += fmt.Sprintf(pair, e.Code, e.Text)
-		}
+		codes += fmt.Sprintf(format, e.Code)
 	}
-	return codes, texts
+	return codes
 }
 
 func pythonTable(entries []entry) string {
-	codes, texts := lines(entries, "    %q,\n", "    %q: %q,\n")
+	codes := lines(entries, "    %q,\n")
 	return fmt.Sprintf(`# %s
 """The codes of the SDK's warnings."""
 
@@ -150,24 +143,16 @@ from typing import Literal
 
 Code = Literal[
 %s]
-
-# The messages that several languages share.
-TEXTS: dict[Code, str] = {
-%s}
-`, generated, codes, texts)
+`, generated, codes)
 }
 
 func typeScriptTable(entries []entry) string {
-	codes, texts := lines(entries, "\n  | %q", "  %q: %q,\n")
+	codes := lines(entries, "\n  | %q")
 	return fmt.Sprintf(`// %s
 
 /** The codes of the SDK's warnings. */
 export type WarningCode =%s;
-
-/** The messages that several languages share. */
-export const texts = {
-%s};
-`, generated, codes, texts)
+`, generated, codes)
 }
 
 // page returns the page of the reference. Its introduction is written by hand.

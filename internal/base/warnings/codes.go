@@ -3,13 +3,10 @@
 package warnings
 
 var (
-	ActionReplaced          = Warning{Code: "action-replaced"}
 	BucketNotCreated        = Warning{Code: "bucket-not-created"}
-	CatchUpSkipped          = Warning{Code: "catch-up-skipped", Text: "the overlap policy skips most missed times: use the policy buffer_all (OverlapBufferAll in Go)"}
 	ChangedCallInput        = Warning{Code: "changed-call-input"}
 	ChangedValue            = Warning{Code: "changed-value"}
 	ChangedWait             = Warning{Code: "changed-wait"}
-	ContinuedDespiteError   = Warning{Code: "continued-despite-error"}
 	CSVColumnType           = Warning{Code: "csv-column-type"}
 	CSVEncoding             = Warning{Code: "csv-encoding"}
 	CSVLayout               = Warning{Code: "csv-layout"}
@@ -20,34 +17,21 @@ var (
 	DoubtfulTime            = Warning{Code: "doubtful-time"}
 	DoubtfulWait            = Warning{Code: "doubtful-wait"}
 	DoubtfulWhere           = Warning{Code: "doubtful-where"}
-	DroppedStepOption       = Warning{Code: "dropped-step-option"}
-	EarlierTunnelInput      = Warning{Code: "earlier-tunnel-input"}
 	ErrorDetailsTooLarge    = Warning{Code: "error-details-too-large"}
 	ExportLacksFiles        = Warning{Code: "export-lacks-files"}
 	ExportMatchesNothing    = Warning{Code: "export-matches-nothing"}
 	ExportPageIndex         = Warning{Code: "export-page-index"}
 	FailedRunDiffers        = Warning{Code: "failed-run-differs"}
-	GuardWithoutObject      = Warning{Code: "guard-without-object"}
 	HeartbeatDetailsLost    = Warning{Code: "heartbeat-details-lost"}
 	HiddenStream            = Warning{Code: "hidden-stream"}
-	IgnoredFlag             = Warning{Code: "ignored-flag"}
 	ImportAddsTimes         = Warning{Code: "import-adds-times"}
 	ImportChangesType       = Warning{Code: "import-changes-type"}
 	ImportRepeatsRows       = Warning{Code: "import-repeats-rows"}
-	IncompletePurge         = Warning{Code: "incomplete-purge"}
-	JitterSkipsFires        = Warning{Code: "jitter-skips-fires"}
 	JSONColumnType          = Warning{Code: "json-column-type"}
-	ListIgnoresAt           = Warning{Code: "list-ignores-at"}
-	LiteralStar             = Warning{Code: "literal-star"}
 	LossyValue              = Warning{Code: "lossy-value"}
-	QuerySetsCheckbox       = Warning{Code: "query-sets-checkbox"}
 	RepairRisk              = Warning{Code: "repair-risk"}
-	RetentionOverlap        = Warning{Code: "retention-overlap"}
 	ScheduleEnded           = Warning{Code: "schedule-ended"}
-	ScheduleLimitRestarts   = Warning{Code: "schedule-limit-restarts", Text: "the new limit does not count the fires so far"}
-	SignalLostInRace        = Warning{Code: "signal-lost-in-race"}
 	SnapshotSkipped         = Warning{Code: "snapshot-skipped"}
-	SpaceInType             = Warning{Code: "space-in-type"}
 	SQLDroppedFraction      = Warning{Code: "sql-dropped-fraction"}
 	SQLHiddenAlias          = Warning{Code: "sql-hidden-alias"}
 	SQLJSONText             = Warning{Code: "sql-json-text"}
@@ -66,9 +50,6 @@ var (
 	SubscriptionChanged     = Warning{Code: "subscription-changed"}
 	SubscriptionHasMembers  = Warning{Code: "subscription-has-members"}
 	TargetChanged           = Warning{Code: "target-changed"}
-	TunnelLosesEffects      = Warning{Code: "tunnel-loses-effects"}
 	TunnelRandomID          = Warning{Code: "tunnel-random-id"}
-	TunnelReplyAfterCommit  = Warning{Code: "tunnel-reply-after-commit"}
 	UntrustedProxy          = Warning{Code: "untrusted-proxy"}
-	UnusedFormKey           = Warning{Code: "unused-form-key"}
 )

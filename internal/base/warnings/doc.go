@@ -7,7 +7,6 @@
 //	         runs workflows and handlers for all three languages
 //	meaning  what has happened, for the reference
 //	remedy   what to do about it, for the reference
-//	text     the message, if several languages would otherwise repeat it
 //
 // A warning is about code that may be right. A mistake that is certain is a plain error instead. No replay depends on
 // a warning.

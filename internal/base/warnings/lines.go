@@ -25,14 +25,11 @@ func (h lineHandler) Handle(_ context.Context, r slog.Record) error {
 }
 
 // Of returns a Warning with the code of a log record. The code is empty if the record has none.
-func Of(r slog.Record) Warning { return Warning{Code: Attribute(r, CodeKey)} }
-
-// Attribute returns the value of a record's attribute, or "".
-func Attribute(r slog.Record, key string) string {
+func Of(r slog.Record) Warning {
 	for a := range r.Attrs {
-		if a.Key == key {
-			return a.Value.String()
+		if a.Key == CodeKey {
+			return Warning{Code: a.Value.String()}
 		}
 	}
-	return ""
+	return Warning{}
 }

@@ -3,8 +3,6 @@ package warnings
 // Warning is an entry of the catalogue.
 type Warning struct {
 	Code string
-	// Text is the message that several languages share, or "".
-	Text string
 }
 
 // Label appends the warning's code to a message.

@@ -11,8 +11,8 @@ warnings:
     remedy: Check the field and the value that the message names.
 
   - code: literal-star
-    in: [python, typescript, cli]
-    meaning: A name contains `*`, which is not a wildcard.
+    in: [python, typescript]
+    meaning: The name of a stream or key ends with `*`, which is not a wildcard.
     remedy: Use the option for a prefix, without the `*`.
 
   - code: reverse-start

@@ -21,6 +21,6 @@ warnings:
     remedy: Stop the program first.
 
   - code: ignored-effects
-    in: [python, typescript]
-    meaning: A step or handler gives effects in a way that does not commit them.
-    remedy: Commit the effects with the call that the message names.
+    in: [typescript]
+    meaning: A step or handler commits or replies after it has ended.
+    remedy: Await that code in the step or handler.

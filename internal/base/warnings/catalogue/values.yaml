@@ -6,7 +6,7 @@ warnings:
     remedy: Send the data in a type that JSON can hold. See [Values](sdk/values.md).
 
   - code: changed-value
-    in: [go, python, typescript]
+    in: [go, python]
     meaning: A value may arrive in another form than you sent it, for example as a rounded number.
     remedy: Use a type that keeps the value, or silence the code if the receiver does not need the exact form.
 
@@ -16,11 +16,6 @@ warnings:
     remedy: Remove the cause that the warning names, such as a missing permission or a state that is too large. Until then, keep all events of the stream.
 
   - code: error-field-lost
-    in: [python, typescript]
+    in: [python]
     meaning: An error reaches the workflow without one of its fields.
     remedy: Give the field a type that JSON can hold.
-
-  - code: malformed-problem
-    in: [python, typescript]
-    meaning: A field of a `Problem` has a type that the SDK cannot convert.
-    remedy: Pass the status as an integer, and the other fields as strings.

@@ -39,8 +39,3 @@ warnings:
     in: [host]
     meaning: A tunnel's handler commits before it has read or sent a new message, so a retry can repeat the writes with new ids.
     remedy: Commit after a message, or give the events and runs your own ids.
-
-  - code: tunnel-reply-after-commit
-    in: [host]
-    meaning: A tunnel's handler replies after it has committed the message, so a failure can lose the reply.
-    remedy: Send the reply before the commit, or pass it to the commit.

@@ -2,49 +2,26 @@
 
 /** The codes of the SDK's warnings. */
 export type WarningCode =
-  | "catch-up-skipped"
   | "changed-call-input"
-  | "changed-value"
   | "changed-wait"
   | "deleted-events"
   | "doubtful-start"
   | "doubtful-subscription"
   | "doubtful-wait"
   | "doubtful-where"
-  | "dropped-cookies"
-  | "dropped-step-option"
-  | "error-field-lost"
   | "heartbeat-details-lost"
   | "ignored-effects"
-  | "ignored-input"
   | "literal-star"
   | "lossy-value"
-  | "malformed-problem"
   | "missing-await"
-  | "outer-context"
   | "repair-risk"
   | "reverse-start"
-  | "schedule-limit-restarts"
   | "schedule-not-fired"
-  | "schema-mismatch"
-  | "side-effect-in-workflow"
   | "snapshot-skipped"
   | "step-does-not-stop"
   | "step-result-after-shutdown"
   | "step-succeeded-late"
   | "subscription-has-members"
   | "subscription-unreadable"
-  | "timestamp-as-duration"
   | "traces-off"
-  | "transformed-twice"
-  | "tunnel-random-id"
-  | "tunnel-reply-after-commit"
-  | "unlisted-queue"
-  | "unnamed-error"
-  | "validator-returns-false";
-
-/** The messages that several languages share. */
-export const texts = {
-  "catch-up-skipped": "the overlap policy skips most missed times: use the policy buffer_all (OverlapBufferAll in Go)",
-  "schedule-limit-restarts": "the new limit does not count the fires so far",
-};
+  | "tunnel-random-id";
