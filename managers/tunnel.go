@@ -76,6 +76,7 @@ func (t *Tunnel[In, Out]) Kept() bool { return t.end.Kept() }
 // In a kept tunnel, pass a message's effects to Commit. A retry would lose them in EffectsFrom(ctx), so Commit refuses that.
 func (t *Tunnel[In, Out]) Receive() iter.Seq2[In, error] {
 	return func(yield func(In, error) bool) {
+		t.end.MarkLateReplies()
 		t.beginReceive()
 		defer t.endReceive()
 		for message, err := range frames.Receive[In](t.end) {
@@ -83,6 +84,7 @@ func (t *Tunnel[In, Out]) Receive() iter.Seq2[In, error] {
 			if !yield(message, err) {
 				return
 			}
+			t.end.MarkLateReplies()
 			t.beginReceive()
 		}
 	}
@@ -90,6 +92,7 @@ func (t *Tunnel[In, Out]) Receive() iter.Seq2[In, error] {
 
 // Next returns the caller's next message, or io.EOF after the last.
 func (t *Tunnel[In, Out]) Next() (In, error) {
+	t.end.MarkLateReplies()
 	t.beginReceive()
 	defer t.endReceive()
 	return frames.Next[In](t.end)
@@ -172,7 +175,7 @@ func (t *Tunnel[In, Out]) Continue() (sent int) { return t.end.Continue() }
 
 // Reader returns the data of the caller's messages as a stream of bytes. It sets no marks, and Commit also
 // marks a message that is read only in part.
-func (t *Tunnel[In, Out]) Reader() io.Reader { return t.end.Reader() }
+func (t *Tunnel[In, Out]) Reader() io.Reader { return guardedReader{t.served, t.end.Reader()} }
 
 // Writer returns a writer that sends bytes, in messages of up to 64 KiB. Its Close is CloseSend. In a
 // further attempt it compares bytes, not messages.

@@ -1,6 +1,7 @@
 package managers
 
 import (
+	"io"
 	"sync"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 
 // lateReplyWait is how long a Send after a commit waits for the handler to ask for its next message. If the handler
 // does, then another goroutine is sending, and its message is no reply.
-const lateReplyWait = time.Second
+const lateReplyWait = 5 * time.Second
 
 // retryGuard is the state of these checks for one attempt.
 type retryGuard struct {
@@ -28,7 +29,6 @@ type retryGuard struct {
 
 // beginReceive is called when the handler asks for a message.
 func (s *served) beginReceive() {
-	s.end.MarkLateReplies()
 	g := &s.guard
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -47,6 +47,18 @@ func (s *served) endReceive() {
 	s.guard.mu.Lock()
 	defer s.guard.mu.Unlock()
 	s.guard.receiving = false
+}
+
+// guardedReader counts each read as a request for a message.
+type guardedReader struct {
+	*served
+	data io.Reader
+}
+
+func (r guardedReader) Read(p []byte) (int, error) {
+	r.beginReceive()
+	defer r.endReceive()
+	return r.data.Read(p)
 }
 
 // guardCommit calls commit, which marks the input up to a number, unless a retry would then lose effects.

@@ -209,6 +209,27 @@ func TestARepeatedKeyDoesNotDeliverARequestWhoseHandlerHasBegunTheWork(t *testin
 	}
 }
 
+func TestASlowHandlerCommitsItsEffectsOnlyForTheRepeat(t *testing.T) {
+	t.Parallel()
+	s := newStageAt(t, feature.ExpiredRepeats)
+	s.subscribe("clerks", patientClerks())
+	c := s.join("clerks", "c", 2)
+	s.Must(ask("q", "key", "", 0))
+	s.run()
+	late := c.settlement(1, edriv1.Settle_ACK)
+	s.pass(2 * time.Minute)
+	s.Must(ask("q", "key", "", 0))
+	s.run()
+	var codes []string
+	for _, settle := range []*edriv1.Settle{late, c.settlement(2, edriv1.Settle_ACK)} {
+		s.settle(settle, func(code string) { codes = append(codes, code) }, add("charged"))
+		s.run()
+	}
+	if len(codes) != 2 || codes[0] != "stale_token" || codes[1] == "stale_token" {
+		t.Errorf("got %q, want only the first attempt refused", codes)
+	}
+}
+
 func TestARepeatedKeyAsksTheClusterThatHadTheExpiredRequest(t *testing.T) {
 	t.Parallel()
 	s := newLinkedStage(t, shared)

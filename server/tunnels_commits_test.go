@@ -18,6 +18,7 @@ func TestCommitsAndClosesOfKeptTunnels(t *testing.T) {
 	for name, test := range map[string]func(tunneler){
 		"a loop marks nothing":                   aLoopMarksNothing,
 		"an ignored refusal still fails":         anIgnoredRefusalFailsTheAttempt,
+		"a reader may reply before each commit":  aReaderMayReplyBeforeEachCommit,
 		"a late reply is refused":                aLateReplyIsRefused,
 		"other messages may follow a commit":     otherMessagesMayFollowACommit,
 		"effects that would be lost are refused": effectsThatWouldBeLostAreRefused,
@@ -85,6 +86,18 @@ func aLateReplyIsRefused(u tunneler) {
 	isGivenUp(u, "replies after it has committed", func(_ context.Context, h *textHandler) error {
 		return errors.Join(h.Commit(managers.Effects{}), h.Send("late"))
 	})
+}
+
+func aReaderMayReplyBeforeEachCommit(u tunneler) {
+	c := u.open(u.serve(func(_ context.Context, h *textHandler) (err error) {
+		for range 2 {
+			_, readErr := h.Reader().Read(make([]byte, 100))
+			err = errors.Join(err, readErr, h.Send("read"), h.Commit(managers.Effects{}))
+		}
+		return err
+	}), keptTunnel)
+	u.ok(errors.Join(c.Send("a"), c.Send("b"), c.CloseSend()))
+	u.receives(c, "read", "read")
 }
 
 func effectsThatWouldBeLostAreRefused(u tunneler) {

@@ -72,6 +72,7 @@ func TestLeaderIsKilledWhileNodesJoinARestoredOne(t *testing.T) {
 	}
 	harness.Must(t, r.StartAll(ctx))
 	harness.Must(t, r.WaitReady(ctx))
+	harness.Must(t, r.AllowGrowth(ctx))
 	w, err := workload.Start(t.Context(), workload.Config{Servers: r.URLs(), Writers: 4, Ledger: l})
 	harness.Must(t, err)
 	for _, size := range []int{2, 3} {

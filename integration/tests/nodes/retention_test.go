@@ -61,6 +61,7 @@ func TestRetentionUnderKills(t *testing.T) {
 	harness.Must(t, r.WaitReady(ctx))
 	ended(t, n, first-1, first)
 	harness.CheckHistories(t, r, l)
+	harness.Must(t, r.AllowGrowth(ctx))
 	for range 2 {
 		_, err := r.Join()
 		harness.Must(t, err)

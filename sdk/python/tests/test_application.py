@@ -101,6 +101,11 @@ class Time(Case):
         for options in ({"types": self.name}, {"stream_prefix": "a/"}, {"types": self.name, "where": edri.ANY}):
             self.assertRaisesRegex(edri.Error, "would get more events", self.client.subscribe, self.name, **options)
         self.client.subscribe(self.name, types=self.name, stream_prefix=edri.ANY, where=edri.ANY)
+        self.client.subscribe(self.name, types=self.name, filter={"exact": {"subject": "a", "source": "/shop"}})
+        for options in ({}, {"where": edri.ANY}):
+            with self.assertRaisesRegex(edri.Error, "condition on the subject"):
+                self.client.subscribe(self.name, types=self.name, filter={"exact": {"source": "/shop"}}, **options)
+        self.client.subscribe(self.name, types=self.name, filter=edri.ANY)
 
     def test_a_schedule_is_defined_changed_fired_and_deleted(self):
         options = {"zone": "Europe/Berlin", "jitter": 1, "limit": 9, "catch_up": "all", "start": TOMORROW}

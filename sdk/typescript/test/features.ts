@@ -117,6 +117,9 @@ test("a subscription loses a condition only on purpose", async (t) => {
   await rejects(t.client.subscribe(t.name, { types }), /would get more events/);
   await rejects(t.client.subscribe(t.name, { types, remove: ["where"] }), /would get more events/);
   await t.client.subscribe(t.name, { types, remove: ["where", "streamPrefix"] });
+  await t.client.subscribe(t.name, { types, filter: { exact: { subject: "a", source: "/shop" } } });
+  await rejects(t.client.subscribe(t.name, { types, filter: { exact: { source: "/shop" } }, remove: ["where"] }), /condition on the subject/);
+  await t.client.subscribe(t.name, { types, remove: ["filter"] });
 });
 
 test("a schedule refuses lost and extra fires", async (t) => {
@@ -131,7 +134,8 @@ test("a schedule refuses lost and extra fires", async (t) => {
   match(warnings.join(), /did not fire: overlap/);
   await rejects(client.schedule(t.name, { ...schedule, catchUp: "all" }), /overlap policy/);
   await rejects(client.schedule(t.name, { ...schedule, limit: 4 }), /has fired 1 time/);
-  await client.schedule(t.name, { ...schedule, limit: 4, limitCounts: "in_all", action: { op: "start", workflow: t.name } });
+  await client.schedule(t.name, { ...schedule, limit: 4, limitCounts: "in_all", overlap: "allow", action: { op: "start", workflow: t.name } });
+  await rejects(client.triggerSchedule(t.name), { code: "not_found" });
   await client.deleteSchedule(t.name);
 });
 

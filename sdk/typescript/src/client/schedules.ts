@@ -54,7 +54,8 @@ export async function triggerSchedule(sessions: Sessions, transport: Transport, 
     const problem = `it did not fire: ${reason}`;
     warn(transport.judge, "schedule-not-fired", problem, { headline: `schedule ${name}: ${problem}` });
   } else if (!["", "buffered", "conditions do not hold"].includes(reason)) {
-    throw new EdriError(reason, `the action of schedule ${name} has failed`);
+    const [code, ...cause] = reason.split(": ");
+    throw new EdriError(code, [`the action of schedule ${name} has failed`, ...cause].join(": "));
   }
 }
 

@@ -126,12 +126,22 @@ export async function subscribe(
 
 /** Reports whether the call names a removal, and leaves out nothing that the node would refuse to remove. */
 function removesOnPurpose(was: Config, named: Config, { target, ...options }: SubscribeOptions): boolean {
-  const replacesFilter = options.filter !== undefined || (options.remove || []).includes("types");
-  const removes = replacesFilter || [options.where, options.stream, options.streamPrefix].includes("");
+  const removesFilter = options.filter !== undefined && Object.keys(options.filter).length === 0;
+  const removesTypes = (options.remove || []).includes("types");
+  const removes = removesFilter || removesTypes || [options.where, options.stream, options.streamPrefix].includes("");
   const omitsPrefix = was.streamPrefix && options.streamPrefix === undefined;
-  const omitsTypes = was.filter?.includes('"type"') && !named.filter?.includes('"type"') && !replacesFilter;
+  const lacked = attributes(was.filter).difference(attributes(named.filter));
+  if (removesTypes) lacked.delete("type");
+  const omitsAttribute = lacked.size > 0 && !removesFilter;
   const omitsSecret = target && (["secret", "headers"] as const).some((name) => was.target?.[name] && !target[name]);
-  return removes && !omitsPrefix && !omitsTypes && !omitsSecret;
+  return removes && !omitsPrefix && !omitsAttribute && !omitsSecret;
+}
+
+/** Returns the attributes that a filter compares. */
+function attributes(filter = ""): Set<string> {
+  const names = new Set<string>();
+  JSON.parse(filter || "{}", (name, value: unknown) => void (typeof value === "string" && names.add(name)));
+  return names;
 }
 
 export async function waitHandled(transport: Transport, name: string, position: number, signal?: AbortSignal) {

@@ -16,7 +16,7 @@ import { Writes } from "../host/effects.js";
 const firstWindow = 65_536;
 // How long a send after a commit waits for the handler to ask for its next message. If the handler does, then another
 // task is sending, and its message is no reply.
-const lateReplyMs = 1000;
+const lateReplyMs = 5000;
 const commitOptions = is.shape<TunnelCommitOptions>({
   replies: is.optional(is.suchThat("an array of messages", Array.isArray)),
   through: is.optional(is.integer),

@@ -190,7 +190,7 @@ func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.R
 		return false, event.Errorf(event.CodeExists, "run %s is being canceled: %s again when it has ended, or use another id", other.Name(), verb)
 	case o.Conflict == runop.ConflictUse && from.parent == nil:
 		if o.Signal != nil {
-			err = sendSignal(x.tx, other, o.Signal, unread.StartToKeep(x.tx, o, other, from.sender != nil))
+			err = sendSignal(x.tx, other, o.Signal, unread.StartToKeep(x.tx, o, other))
 		}
 		return true, err
 	case o.Conflict == runop.ConflictTerminate && other != from.parent:

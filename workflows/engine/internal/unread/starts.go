@@ -54,17 +54,16 @@ func IsTracked(tx *core.Tx, o *runop.Start) bool {
 	return o.PassSignal || o.Signal != nil && o.Conflict == runop.ConflictUse && tx.Feature() >= feature.SignalsOfStarts
 }
 
-// StartToKeep returns the encoded start to store with the run r that gets its signal, or nil if none is stored. spawned
-// says whether a run's code has made the start.
+// StartToKeep returns the encoded start to store with the run r that gets its signal, or nil if none is stored.
 //
 // The result is nil if r belongs to another workflow, because the repeated start would have no permissions on r.
-func StartToKeep(tx *core.Tx, o *runop.Start, r *rows.Run, spawned bool) []byte {
+func StartToKeep(tx *core.Tx, o *runop.Start, r *rows.Run) []byte {
 	if !IsTracked(tx, o) || string(o.Type) != string(r.Type) {
 		return nil
 	}
 	// Without pass_signal, all starts of one id by one handler or step get the same default cause. Two runs must not share
-	// it, so the repeated start has none.
-	if !o.PassSignal && (spawned || bytes.HasSuffix(o.Cause, []byte("/id/"+string(o.ID)))) {
+	// it, so the repeated start has none. A spawn's default cause looks like a chosen one, so it stays.
+	if !o.PassSignal && bytes.HasSuffix(o.Cause, []byte("/id/"+string(o.ID))) {
 		return appendWithout(nil, o.Encoded, causeField)
 	}
 	return o.Encoded

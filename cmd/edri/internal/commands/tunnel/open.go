@@ -140,7 +140,10 @@ func openTunnel(ctx context.Context, a *app.App, e event.Event, f tunnelOpenFlag
 	go func() {
 		err := printTunnel(a, t, f)
 		if err == nil {
-			<-checked // the answer may be that to another input
+			// The answer may be that to another input. A slow input looks like an idle one, so the command must wait.
+			idle := time.AfterFunc(time.Second, func() { a.Note("waiting for input to compare with the tunnel's; to reconnect without input, add </dev/null") })
+			<-checked
+			idle.Stop()
 		}
 		printed <- err
 	}()

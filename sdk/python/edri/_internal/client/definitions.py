@@ -242,7 +242,8 @@ class DefiningCalls(Base):
         if reason in ("overlap", "buffer is full"):
             warn("schedule-not-fired", f"schedule {name} did not fire: {reason}")
         elif reason not in ("", "buffered", "conditions do not hold"):
-            raise Error(reason, f"the action of schedule {name} has failed")
+            code, _, cause = reason.partition(": ")
+            raise Error(code, f"the action of schedule {name} has failed" + (cause and f": {cause}"))
 
     async def delete_schedule(self, name: str) -> bool:
         """Deletes a schedule, and reports whether it existed."""

@@ -160,12 +160,19 @@ async def subscribe(
 
 def _removes_on_purpose(was: Message, config: Message, named: Message, selection: Selection) -> bool:
     """Reports whether the call names a removal, and leaves out nothing that the node would refuse to remove."""
-    replaces_filter = selection.filter is not None or selection.removes_types
-    removes = replaces_filter or "" in (selection.stream_prefix, named.get("where"), named.get("stream"))
+    removes = selection.removes_types or selection.filter == {} or "" in (selection.stream_prefix, named.get("where"), named.get("stream"))
     omits_prefix = was.get("streamPrefix") and selection.stream_prefix is None
-    omits_types = '"type"' in was.get("filter", "") and '"type"' not in config["filter"] and not replaces_filter
+    lacked = _attributes(was.get("filter", "")) - _attributes(config["filter"]) - ({"type"} if selection.removes_types else set())
+    omits_attribute = lacked and selection.filter != {}
     omits_secret = "target" in named and any(name in was.get("target", {}) and name not in named["target"] for name in ("secret", "headers"))
-    return bool(was) and removes and not (omits_prefix or omits_types or omits_secret)
+    return bool(was) and removes and not (omits_prefix or omits_attribute or omits_secret)
+
+
+def _attributes(filter: str) -> set[str]:
+    """Returns the attributes that a filter compares."""
+    names: set[str] = set()
+    json.loads(filter or "{}", object_hook=lambda part: names.update(name for name, value in part.items() if isinstance(value, str)))
+    return names
 
 
 def _kept_selectors(config: Message, named: Message, selection: Selection) -> Iterator[str]:

@@ -18,9 +18,6 @@ from ..values.encode import from_json
 from .end import End, decode_file, encode_message
 
 _FIRST_WINDOW_BYTES = 64 << 10
-# How long a send after a commit waits for the handler to ask for its next message. If the handler does, then another
-# task is sending, and its message is no reply.
-_LATE_REPLY_SECONDS = 1
 
 
 class HandlerTunnel(End):
@@ -45,8 +42,7 @@ class HandlerTunnel(End):
         self._read = self._read_before = 0  # the last two messages that the handler has received
         self._refusal: Exception | None = None  # of a commit or a reply; it fails the attempt
         self._receivers = 0  # the calls that wait for a message
-        self._asked = asyncio.Event()  # clear from the commit of the last message until the handler asks for the next
-        self._asked.set()
+        self._committer: object = None  # the task that has committed the last message, until the handler asks for the next
         self._committed = (0, self._number)  # the input that commits cover, and _number at the last commit
         self._input_ended = self._output_ended = False
 
@@ -62,7 +58,7 @@ class HandlerTunnel(End):
         It cannot repeat a reply that follows its message's commit, so such a reply gives the tunnel up.
         """
         content = _content(message)
-        await self._check_reply()
+        self._check_reply()
         await self._await_window()
         self._check_output()
         self._put("frame", {"n": self._number, **content})
@@ -101,7 +97,7 @@ class HandlerTunnel(End):
         self._put("commit", commit)
         self._number = number + len(contents)
         if self.kept and not self._receivers and self._committed[0] < commit["read"] == self._read:
-            self._asked.clear()
+            self._committer = asyncio.current_task()
         self._committed = (max(commit["read"], self._committed[0]), self._number)
 
     async def receive(self, cls: Any = Any) -> Any:
@@ -139,23 +135,19 @@ class HandlerTunnel(End):
 
     async def _commit_late_replies(self) -> None:
         """A retry does not get committed input, so it would never repeat the replies that have followed that commit."""
-        self._asked.set()
+        self._committer = None
         read, number = self._committed
         if self.kept and 0 < read == self._read and number < self._number:
             await self.commit()
 
-    async def _check_reply(self) -> None:
-        """Refuses a message that is sent between the commit of a message and the request for the next."""
-        if self._asked.is_set():
-            return
-        try:
-            await asyncio.wait_for(self._asked.wait(), _LATE_REPLY_SECONDS)
-        except asyncio.TimeoutError:
+    def _check_reply(self) -> None:
+        """Refuses a message that a task sends between its commit of a message and the request for the next."""
+        if self._committer is asyncio.current_task():
             self._refusal = Reject(
                 "the handler replies after it has committed the message, and a retry could not repeat that reply: "
                 "send it before the commit, or pass it to the commit in replies="
             )
-            raise self._refusal from None
+            raise self._refusal
 
     def _check_output(self) -> None:
         if self._output_ended:
