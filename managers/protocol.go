@@ -3,6 +3,8 @@ package managers
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -187,7 +189,14 @@ type name string
 // noName is a name that check refuses.
 const noName name = "\xff"
 
-func (n *name) UnmarshalJSON(b []byte) error {
+func (n *name) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	if d.PeekKind() != jsontext.KindString {
+		return jsonv2.UnmarshalDecode(d, (*string)(n)) // its error has the field's path
+	}
+	b, err := d.ReadValue()
+	if err != nil {
+		return err
+	}
 	var text string
 	if err := json.Unmarshal(b, &text); err != nil {
 		return err

@@ -106,7 +106,8 @@ func (r *live) beginsByWaiting(a *Advance) bool {
 }
 
 // callOnce runs the workflow's code once with all waiting inputs. If the inputs from the run's inbox need
-// several commits, the code runs only when the last of these commits is built.
+// several commits, the code runs only when the last of these commits is built. Inputs that would overtake an update
+// wait for the next commit.
 func (r *live) callOnce(a *Advance) {
 	m := r.m
 	if m.halted() || !m.call.open && len(m.left)+len(r.front)+len(r.entries)+len(r.results) == 0 {
@@ -116,8 +117,14 @@ func (r *live) callOnce(a *Advance) {
 	// The run's first steps began without a commit, so the workflow's code must ask for them again. It would not ask if
 	// it saw a cancel at the same time. So first run the code with only the inputs that are left over from the replay.
 	alone := isAgain && r.run.Advance == 0 && r.recording.begun > 0 && r.cancelWaits()
+	// After a refusal, the code gets all inputs at once. Otherwise it could again end before it has seen them.
+	keepsOrder := len(r.front) == 0
 	m.callAt(r.h.clock.Now())
 	for bytes := 0; m.halt == nil; {
+		if keepsOrder && r.nextOvertakesUpdate() {
+			isAgain = false
+			break
+		}
 		if alone || isAgain && !r.nextIsEntry() {
 			break // a step's result must wait until the code has asked for the step
 		}

@@ -19,6 +19,15 @@ func (r *live) nextIsEntry() bool {
 	return len(r.entries) > 0 && !r.refusedOnce && !(r.draining && r.entries[0].Kind == KindPermitGranted)
 }
 
+// nextOvertakesUpdate reports whether the code would get the next inbox entry before an earlier update of this call.
+// machine.give postpones updates, so such an entry needs a call of its own.
+func (r *live) nextOvertakesUpdate() bool {
+	if !r.nextIsEntry() || !slices.ContainsFunc(r.m.call.late, func(l late) bool { return l.kind == KindUpdate }) {
+		return false
+	}
+	return !slices.Contains([]string{KindUpdate, KindStepResolved, KindPermitGranted, KindWorkerLost}, r.entries[0].Kind)
+}
+
 // hasRoom reports whether the run's next commit has room for another input.
 func (r *live) hasRoom(bytes int) bool { return len(r.m.out) < maxFedRecords && bytes < maxFedBytes }
 

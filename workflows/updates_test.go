@@ -94,6 +94,44 @@ func TestUpdatesBehindAContinuationGoOnInTheirOrder(t *testing.T) {
 	}
 }
 
+func TestALaterSignalOrTimerDoesNotOvertakeUpdates(t *testing.T) {
+	cart := workflows.Define("cart", 1, func(ctx workflows.Context, _ int) (int, error) {
+		items := 0
+		workflows.HandleUpdate(ctx, "count", func(workflows.Context, struct{}) (int, error) {
+			items++
+			return items, nil
+		}, nil)
+		limited, cancel := workflows.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		_, _ = workflows.Signals[any](ctx, "checkout").Receive(limited)
+		return items, nil
+	})
+	for name, end := range map[string]func(*world){
+		"signal": func(w *world) { w.succeeds(w.Signal("r", "checkout", nil)) },
+		"timer":  func(*world) { time.Sleep(2 * time.Minute) },
+		"signal before more inputs": func(w *world) {
+			w.succeeds(w.Signal("r", "checkout", nil))
+			go func() { _, _ = w.UpdateRun(w.Context(), workflows.RunID{ID: "r"}, "late", "count", nil) }()
+			synctest.Wait()
+			w.succeeds(w.Signal("r", "noise", nil))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.start("cart", "r", 0)
+				synctest.Wait()
+				w.stop()
+				answers := w.sendInOrder(3, func() { w.succeeds(w.Signal("r", "noise", nil)) })
+				end(w)
+				w.work()
+				if got, billed := answers(), completed[int](w, "r"); !slices.Equal(got, oneTo(3)) || billed != 3 {
+					w.Errorf("the updates got %v, and the run has billed %d items", got, billed)
+				}
+			}, cart)
+		})
+	}
+}
+
 func TestEachUpdateCountsOnceAcrossRunsAndFaults(t *testing.T) {
 	slow.Test(t)
 	step := workflows.NewStep("work", func(context.Context, struct{}) (struct{}, error) {

@@ -92,7 +92,7 @@ func addSettings(flags *pflag.FlagSet, settings []server.Setting) settingFlags {
 		value := new(string)
 		values[s.Name] = value
 		doc := s.Doc
-		if s.Default != "" && s.Value != "" {
+		if s.Default != "" && s.Default != "false" {
 			doc += fmt.Sprintf(" (default %s)", s.Default)
 		}
 		flags.Var(settingValue{value, cmp.Or(s.Value, "true|false")}, s.Name, doc)

@@ -191,8 +191,8 @@ func conflicts(s *scene) {
 		switch managers.DeliveryFrom(ctx).Attempt {
 		case 1:
 			e.Appends[0].Expected = 7 // the stream is not there yet
-		case 2: // an event that another stream has
-			e.Appends = append(e.Appends, managers.Append{Stream: s.named("more"), Expected: event.ExpectAny, Event: thingEvent(typ, 0)})
+		case 2:
+			e.Appends[1].Expected = 7
 		}
 		return e, nil
 	})

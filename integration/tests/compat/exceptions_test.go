@@ -28,6 +28,13 @@ var exceptions = []exception{
 		steps:     []edit{{"docs/guides/events/history.md", "subscriptions create review", "subscriptions create review --from now"}},
 	},
 	{
+		page:      "guides/protocols/http-consume.md",
+		typist:    "http",
+		failure:   "lacks the stored filter's condition on the type",
+		changelog: "A definition must not widen a subscription by omission.",
+		steps:     []edit{{"docs/guides/protocols/http-consume.md", `Update '{"name":"billing",`, `Update '{"name":"billing","force":true,`}},
+	},
+	{
 		page:      "guides/protocols/http-streaming.md",
 		typist:    "http",
 		failure:   "this worker would begin runs with the rules of edri 0.6",

@@ -102,7 +102,7 @@ func TestCommandsThatTheGuideNamesExist(t *testing.T) {
 			t.Errorf("%q: there is no such command: %v\n%s", match[1], err, help)
 		}
 		for _, flag := range commandFlag.FindAllString(match[1], -1) {
-			if !strings.Contains(string(help), flag+" ") {
+			if !regexp.MustCompile(flag + `[ \[]`).Match(help) {
 				t.Errorf("%q: there is no flag %s", match[1], flag)
 			}
 		}

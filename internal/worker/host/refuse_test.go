@@ -118,7 +118,7 @@ func TestABadSettlementFailsOnlyItsDelivery(t *testing.T) {
 	n.subscribe("order", "chat")
 	s := n.connect(script{hello: `"subscriptions":[{"name":"order"},{"name":"chat","tunnels":1}]`})
 	for want, line := range map[string]string{
-		"put.key has a wrong value (number): pass a string": `{"ack":{"id":%d,"put":[{"key":7}]}}`,
+		"put.0.key has a wrong value (number): pass a string": `{"ack":{"id":%d,"put":[{"key":7}]}}`,
 		"too_large":             `{"park":{"id":%d,"reason":"` + strings.Repeat("x", 9<<20) + `"}}`,
 		"more than 10000 items": `{"ack":{"id":%d,"ops":[` + strings.Repeat("{},", 10_000) + `{}]}}`,
 	} {

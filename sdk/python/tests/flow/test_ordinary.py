@@ -1,6 +1,7 @@
 """Ordinary Python in workflows. These tests need no cluster, and must pass alike on each version."""
 
 import asyncio
+import functools
 import sys
 import unittest
 from contextlib import asynccontextmanager, suppress
@@ -249,6 +250,25 @@ class Declarations(Case):
         self.assertEqual(mailer.send.function("bo"), "shop to bo")
         for step, fake in (mailer.send, lambda to: to), (self.Mailer.send, lambda self, to: to):
             self.assertEqual(step._replaced(fake)._call({"to": ["bo"]}, False), {"bo"})
+
+    def test_a_decorator_may_supply_an_argument_of_a_step(self):
+        def add(n: int, stock: int) -> int:
+            return n + stock
+
+        step = self.app.step()(functools.wraps(add)(lambda n: add(n, stock=1)))
+
+        async def code(n):
+            await step(n)
+
+        self.start(code, 2)
+        self.assertEqual(self.attempt(self.commands[0]), 3)
+
+    def test_a_decorator_above_a_workflow_is_refused_before_the_start(self):
+        async def pay(_): ...
+
+        wrapped = functools.wraps(self.app.workflow()(pay))(lambda _: None)
+        with edri.Client("127.0.0.1:1") as client:
+            self.assertRaisesRegex(TypeError, "above all other decorators", client.start, wrapped, 1)
 
     def test_a_second_instance_is_not_taken_for_the_first(self):
         self.start(self.Mailer("shop").welcome, "ann")

@@ -101,7 +101,7 @@ export const flag = lenient(boolean);
 export function choice(...words: string[]): Rule {
   return rule(`one of "${words.join('", "')}"`, (value) => {
     const usual = asText(value)?.toLowerCase().replace("-", "_");
-    return words.find((word) => word === usual);
+    return words.find((word) => word.toLowerCase() === usual);
   });
 }
 

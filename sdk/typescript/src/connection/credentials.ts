@@ -46,12 +46,15 @@ function readToken(file: string): string {
   return new TextDecoder(bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8").decode(bytes);
 }
 
+// Like edri, OpenSSL's level 1 takes RSA keys from 1024 bits, and refuses signatures with SHA-1.
+const ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20:@SECLEVEL=1";
+
 /** Takes the same folders as client.TLSFolder in Go. */
 export function readFolder(folder: string): Certificates {
   const read = (name: string) => readFileSync(`${folder}/${name}`, "utf8");
   const ca = read("ca.crt");
   const holder = ["node", "client"].find((name) => existsSync(`${folder}/${name}.crt`));
-  const certificates = holder ? { ca, cert: read(`${holder}.crt`), key: read(`${holder}.key`) } : { ca };
+  const certificates = holder ? { ca, cert: read(`${holder}.crt`), key: read(`${holder}.key`), ciphers } : { ca };
   createSecureContext(certificates); // throws if the key is not the certificate's
   return certificates;
 }

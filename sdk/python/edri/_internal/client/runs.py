@@ -8,6 +8,7 @@ import uuid
 from collections.abc import AsyncGenerator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
+from types import FunctionType
 from typing import TYPE_CHECKING, Any, cast, overload
 
 from ..._errors import Error, Failure, RunFailed
@@ -101,6 +102,8 @@ class RunCalls(Base):
         pass_signal: If the open run ends without receiving the signal, a new run starts and gets the signal. This option
             needs `id`, `signal` and `conflict="use"`.
         """
+        if isinstance(workflow, FunctionType):
+            raise TypeError(f"{workflow.__name__} is a plain function: put @app.workflow() above all other decorators")
         start = Start(
             workflow,
             input,

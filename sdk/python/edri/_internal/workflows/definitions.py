@@ -250,7 +250,9 @@ class Step(_Generic[P, Out]):
         if names is not None and len(names) == len(args) and not kwargs:
             arguments = dict(zip(names, args))
         else:
-            arguments = self._code.signature.bind(*args, **kwargs).arguments
+            signature = self._code.signature
+            is_wrapped = hasattr(self._code.call, "__wrapped__")  # its decorator may supply arguments
+            arguments = (signature.bind_partial if is_wrapped else signature.bind)(*args, **kwargs).arguments
         text = self._encode(arguments)
         if len(text) > SMALL_INPUT_CHARACTERS:
             return functools.partial(self._start_large, loop, text)
