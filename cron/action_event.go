@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/router"
 )
@@ -107,8 +108,34 @@ func (a *requestAction) cancel(m *Machine, tx *core.Tx, number uint64) (over boo
 }
 
 // RequestEnded implements router.Ender.
-func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, _ router.RequestEnd) error {
-	return m.ended(tx, run{actionRequest, uint64(request)})
+func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, end router.RequestEnd) error {
+	r := run{actionRequest, uint64(request)}
+	if tx.Feature() >= feature.UnansweredFires {
+		if err := markUnanswered(tx, r, end.Response == 0); err != nil {
+			return err
+		}
+	}
+	return m.ended(tx, r)
+}
+
+// markUnanswered stores whether a schedule's request has expired without a response. The leader makes that an alarm.
+func markUnanswered(tx *core.Tx, request run, unanswered bool) error {
+	o, found, err := ownerOf(tx, request)
+	if err != nil || !found {
+		return err
+	}
+	s, found, err := load(tx, o.incarnation)
+	if err != nil || !found {
+		return err
+	}
+	if unanswered {
+		tx.Note(unansweredAlarm(string(s.name), s.incarnation))
+	}
+	if s.unanswered != unanswered {
+		s.unanswered = unanswered
+		s.put(tx)
+	}
+	return nil
 }
 
 // take takes the current field of the action's message.

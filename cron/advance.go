@@ -4,13 +4,26 @@ import (
 	"math"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
 )
+
+// maxTimersBefore is how many timers one operation fires ahead of its schedules. Apply depends on it, so it must not change.
+const maxTimersBefore = 1000
 
 // advanceAll executes an operation of the leader. An advance that is not of the state as
 // it is has no effect; the leader reads the rows again and works out another.
 func (m *Machine) advanceAll(tx *core.Tx, list []advance) ([]byte, error) {
+	timersLeft := maxTimersBefore
 	for i := range list {
-		if err := m.advance(tx, &list[i]); err != nil {
+		a := &list[i]
+		if tx.Feature() >= feature.OrderedFires && a.batch == 0 && len(a.fires) > 0 {
+			fired, err := m.timers.FireBefore(tx, a.fires[0], timersLeft)
+			if err != nil {
+				return nil, err
+			}
+			timersLeft -= fired
+		}
+		if err := m.advance(tx, a); err != nil {
 			return nil, err
 		}
 	}
@@ -34,10 +47,15 @@ func (m *Machine) advance(tx *core.Tx, a *advance) error {
 	}
 	if a.missed.count > 0 {
 		s.Missed += a.missed.count
+		if s.restored {
+			s.left -= min(s.left, a.missed.count)
+			s.ended = s.left == 0
+		}
 		if err := tellMissed(tx, s, a.missed); err != nil {
 			return err
 		}
 	}
+	s.restored = s.restored && len(a.fires) == 0 && !s.ended
 	skipped := s.Skipped
 	for _, nominal := range a.fires {
 		if s.ended { // by its limit

@@ -91,6 +91,7 @@
 //	                                          loop tries again
 //	no leader for less than 10 s              all fires are made, late
 //	no leader for longer                      the catch-up policy decides
+//	a restore                                 missed times count toward a limit (restored.go)
 //	a zone has other rules                    the leader works out the next times anew
 //	during a backfill                         it goes on from its cursor
 //

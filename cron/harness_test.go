@@ -97,6 +97,14 @@ func (s *shop) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	done(refuse)
 }
 
+// Applied and Propose make the shop a timers.Cluster.
+func (s *shop) Applied() <-chan struct{} { return nil }
+
+func (s *shop) Propose(_ context.Context, op uint32, body []byte) error {
+	s.Apply(machinetest.LeaderCommit(op, body))
+	return nil
+}
+
 func (s *shop) Alarm(subject, what string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -64,7 +64,7 @@ func (l *leader) raiseAlarm(n noteAlarm) {
 }
 
 // judgeAlarms clears the alarms of schedules that have fired since, or were changed, paused or deleted.
-// It also clears an alarm whose blocking run has ended.
+// It also clears an alarm whose blocking run has ended. The alarm about an unanswered request outlasts fires.
 func (l *leader) judgeAlarms() error {
 	for name, n := range l.alarms {
 		v := l.node.View()
@@ -77,10 +77,16 @@ func (l *leader) judgeAlarms() error {
 		if err != nil && event.CodeOf(err) != event.CodeNotFound {
 			return err
 		}
-		if s.Incarnation != n.incarnation || s.Revision > n.revision || s.Fired > n.fired || s.Paused || open != n.blocker {
-			delete(l.alarms, name)
-			l.node.ClearAlarm(scheduleAlarm + name)
+		over := s.Revision > n.revision || s.Fired > n.fired || s.Paused || open != n.blocker
+		if s.Incarnation == n.incarnation && n.problem != problemNoAnswer && !over {
+			continue
 		}
+		if s.unanswered {
+			l.raiseAlarm(unansweredAlarm(name, s.Incarnation))
+			continue
+		}
+		delete(l.alarms, name)
+		l.node.ClearAlarm(scheduleAlarm + name)
 	}
 	return nil
 }

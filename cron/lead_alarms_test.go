@@ -59,6 +59,26 @@ func TestCatchUpThatOverlapSkipsIsAnAlarm(t *testing.T) {
 	}
 }
 
+func TestAnUnansweredRequestIsAnAlarmUntilALaterOneIsAnswered(t *testing.T) {
+	const want = "has sent a request that nobody has answered"
+	bubbled(t, func(t *testing.T, s *shop) {
+		spec := every(time.Minute)
+		spec.Action = ask("asked", 30*time.Second)
+		s.Must(create("a", spec))
+		s.run(func() {
+			wantAlarmAfter(t, s, 91*time.Second, "")
+			s.ring()
+			wantAlarmAfter(t, s, 2*time.Second, want)
+			wantAlarmAfter(t, s, 30*time.Second, want) // the next fire has come
+		})
+		s.run(func() {
+			wantAlarmAfter(t, s, 2*time.Second, want)
+			s.Must(respond(2))
+			wantAlarmAfter(t, s, 20*time.Second, "")
+		})
+	})
+}
+
 func TestAnActionWithoutItsBucketIsAnAlarm(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
 		spec := every(time.Minute)

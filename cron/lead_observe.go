@@ -23,6 +23,9 @@ func (l *leader) load() error {
 		if err := l.open(v, &s); err != nil {
 			return err
 		}
+		if s.unanswered {
+			l.raiseAlarm(unansweredAlarm(s.Name, s.Incarnation))
+		}
 		if s.replaces() {
 			l.replaces(s.Name)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
 )
 
 // bubbled runs f in a bubble of simulated time that begins with 2026.
@@ -351,4 +352,75 @@ func TestScheduleMadeWhileALeaderBegins(t *testing.T) {
 		}
 		wantHistory(t, s, "ticks", "00:00:10")
 	})
+}
+
+func TestAfterAnOutageTimersAndFiresComeInTheOrderOfTheirTimes(t *testing.T) {
+	bubbled(t, func(t *testing.T, s *shop) {
+		start := time.Now()
+		spec := every(time.Minute)
+		spec.CatchUp = edriv1.ScheduleSpec_ALL
+		s.Must(create("a", spec))
+		for _, seconds := range []time.Duration{30, 90, 150} {
+			s.Must(later1(seconds.String(), start.Add(seconds*time.Second)))
+		}
+		s.run(func() { time.Sleep(time.Second) })
+		time.Sleep(160 * time.Second)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go func() { _ = s.scheduler.timers.Run(ctx, s, s.scheduler.logger) }()
+		time.Sleep(time.Second) // the loop of the timers comes first
+		s.run(func() { time.Sleep(time.Second) })
+		v := s.View()
+		defer v.Close()
+		var got []string
+		for r := v.Journal().Read(log.Query{Stream: "ticks"}); r.Next(); {
+			got = append(got, string(event.ScanNames(r.Record().Event).Type))
+		}
+		if want := []string{"later", "tick", "later", "tick", "later"}; !slices.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	})
+}
+
+func TestAScheduleThatDoesNotCatchUpHoldsTheTimersOnlyBriefly(t *testing.T) {
+	bubbled(t, func(t *testing.T, s *shop) {
+		s.Must(create("a", every(time.Minute)))
+		s.Must(later1("b", time.Now().Add(90*time.Second)))
+		time.Sleep(time.Hour)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go func() { _ = s.scheduler.timers.Run(ctx, s, s.scheduler.logger) }()
+		time.Sleep(11 * time.Second)
+		if got := s.history("ticks"); len(got) != 1 {
+			t.Errorf("got %v, want the delayed event", got)
+		}
+	})
+}
+
+func TestTimesThatARestoreHasLostCountTowardTheLimit(t *testing.T) {
+	for _, test := range []struct {
+		restored bool
+		away     time.Duration
+		fired    uint64
+	}{{false, 3 * time.Minute, 6}, {true, 3 * time.Minute, 4}, {true, time.Hour, 1}, {true, 0, 6}} {
+		bubbled(t, func(t *testing.T, s *shop) {
+			spec := every(time.Minute)
+			spec.Limit = 6
+			s.Must(create("a", spec))
+			s.run(func() { time.Sleep(90 * time.Second) })
+			time.Sleep(test.away)
+			if test.restored {
+				s.Epoch[15]++
+				if _, _, err := s.Core.BeginLineage(core.Lineage{Epoch: s.Epoch, Self: core.Member{ServerID: "n1"}}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			s.run(func() { time.Sleep(time.Minute) })
+			time.Sleep(time.Hour) // an ordinary outage uses up nothing
+			s.run(func() { time.Sleep(10 * time.Minute) })
+			if got := s.of("a"); got.Fired != test.fired || !got.Ended {
+				t.Errorf("%+v: got %d fires, ended: %t", test, got.Fired, got.Ended)
+			}
+		})
+	}
 }

@@ -53,7 +53,14 @@ const (
 	problemFull     = "does not fire because its queue or bucket is full"
 	problemCatchUp  = "does not fire for all missed times: its overlap policy has skipped some"
 	problemBlocked  = "does not fire because its previous run or request has not ended"
+	problemNoAnswer = "has sent a request that nobody has answered"
 )
+
+// unansweredAlarm returns the alarm that lasts as long as the schedule's state has the flag unanswered.
+func unansweredAlarm(name string, incarnation uint64) noteAlarm {
+	const remedy = "check its handler and its timeout, and backfill the times whose work is missing"
+	return noteAlarm{name: name, problem: problemNoAnswer, detail: remedy, incarnation: incarnation}
+}
 
 // alarm asks the leader to raise an alarm for the schedule.
 func (s *schedule) alarm(tx *core.Tx, problem, detail string) {

@@ -109,7 +109,7 @@ func (w *world) pass(t *rapid.T) {
 
 // jobs are those that a new leader would have.
 func (w *world) jobs() []*job {
-	l := &leader{node: w.shop, inbox: inbox.New()}
+	l := &leader{node: w.shop, inbox: inbox.New(), alarms: map[string]noteAlarm{}}
 	if err := l.load(); err != nil {
 		w.Fatalf("load: %v", err)
 	}

@@ -43,12 +43,14 @@ func parseDefinition(row []byte) (definition, error) {
 //	uvarints left, fired, skipped, missed, late, failed, buffered |
 //	uvarint length, note | name
 //
-// Bit 0 of the flags: paused; bit 1: ended; bit 2: changed. next is 0 until the leader has worked it
-// out, and where the schedule has ended.
+// Bit 0 of the flags: paused; bit 1: ended; bit 2: changed; bit 3: restored; bit 4: unanswered.
+// next is 0 until the leader has worked it out, and where the schedule has ended.
 type state struct {
 	paused, ended bool
 	pausedBy      string // stands before the row, see wire.AppendActor
 	changed       bool   // there are earlier specs
+	restored      bool   // missed times count toward the limit, see markRestored
+	unanswered    bool   // the request that ended last has expired without a response
 	revision      uint64 // of spec and pauses
 	through       int64  // its times up to here are dealt with
 	next, due     int64
@@ -65,7 +67,7 @@ type Counters struct {
 }
 
 func (s *state) append(dst []byte) []byte {
-	flags := byte(flag(s.paused) | flag(s.ended)<<1 | flag(s.changed)<<2)
+	flags := byte(flag(s.paused) | flag(s.ended)<<1 | flag(s.changed)<<2 | flag(s.restored)<<3 | flag(s.unanswered)<<4)
 	dst = wire.AppendActor(dst, []byte(s.pausedBy))
 	dst = binary.AppendUvarint(append(dst, rowVersion, flags), s.revision)
 	for _, t := range []int64{s.through, s.next, s.due} {
@@ -84,6 +86,7 @@ func parseState(row []byte) (state, error) {
 	r.Version(rowVersion)
 	flags := r.Byte()
 	s := state{paused: flags&1 != 0, ended: flags&2 != 0, changed: flags&4 != 0, revision: r.Uvarint()}
+	s.restored, s.unanswered = flags&8 != 0, flags&16 != 0
 	for _, t := range []*int64{&s.through, &s.next, &s.due} {
 		*t = int64(r.BE8())
 	}
@@ -92,7 +95,7 @@ func parseState(row []byte) (state, error) {
 	}
 	s.pausedBy, s.note = string(pausedBy), r.Text()
 	s.name = r.Rest()
-	if flags > 7 {
+	if flags > 31 {
 		r.Fail()
 	}
 	return s, r.Done(errRow, "state of a schedule")

@@ -86,7 +86,7 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 		return nil, err
 	}
 	if s.spec.limit != spec.limit {
-		s.left = spec.limit
+		s.left, s.restored = spec.limit, false
 	}
 	// Where its fires have been used up they stay so, until there are others.
 	s.ended = s.ended && s.spec.limit != 0 && s.spec.limit == spec.limit && s.left == 0
@@ -107,6 +107,7 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 // that keepTimes has kept.
 func (s *schedule) restart(tx *core.Tx) {
 	s.revision++
+	s.unanswered = false
 	if !s.changed {
 		s.through = max(s.through, tx.Now())
 		s.next, s.due = 0, 0

@@ -10,7 +10,7 @@ import (
 
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: machineName, Unreached: unreached, Ops: []core.Row{
+	return core.StateMachine{Name: machineName, Unreached: unreached, Restored: markRestored, Ops: []core.Row{
 		core.Op(ops.CreateSchedule, "create_schedule", kept(decodeCreate), m.checkCreate, m.create).
 			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return m.defines(v, o.name, o.spec), nil }),
 		core.Op(ops.UpdateSchedule, "update_schedule", kept(decodeUpdate), m.checkUpdate, m.update).

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // Schedule is a schedule as the state has it. Times are in nanoseconds since 1970.
@@ -29,8 +30,9 @@ type Schedule struct {
 	Running, Buffered int
 	Backfills         []Backfill // that are under way
 
-	spec    Spec
-	changed bool // there are earlier specs
+	spec       Spec
+	changed    bool // there are earlier specs
+	unanswered bool // the request that ended last has expired without a response
 	// PausedBy is the principal who has paused it; empty: nobody with a name.
 	PausedBy string
 }
@@ -95,7 +97,7 @@ func readSchedule(v *core.View, name string, row []byte) (Schedule, error) {
 	out := Schedule{
 		Name: name, Actor: string(d.actor), Wire: d.spec, Incarnation: d.incarnation, Revision: s.revision, Created: d.created,
 		Paused: s.paused, PausedBy: s.pausedBy, Note: string(s.note), Ended: s.ended, Next: s.next, Due: s.due, Through: s.through,
-		Left: s.left, Counters: s.Counters, Buffered: int(s.buffered), changed: s.changed,
+		Left: s.left, Counters: s.Counters, Buffered: int(s.buffered), changed: s.changed, unanswered: s.unanswered,
 	}
 	if out.spec, err = storedSpec(d.spec); err != nil {
 		return Schedule{}, err
@@ -112,6 +114,26 @@ func readSchedule(v *core.View, name string, row []byte) (Schedule, error) {
 		out.Backfills = append(out.Backfills, Backfill{Batch: b.batch, Through: b.cursor, To: b.to})
 	}
 	return out, err
+}
+
+// IsBehind reports whether a schedule has yet to fire for a time before the given one. After an outage, the timers
+// wait for such fires.
+func (m *Machine) IsBehind(v *core.View, before int64) (bool, error) {
+	if v.Feature < feature.OrderedFires {
+		return false, nil
+	}
+	it := v.Scan(machineName, []byte{kindState}, []byte{kindState + 1}, false)
+	defer it.Close()
+	for it.Next() {
+		s, err := parseState(it.Value())
+		if err != nil {
+			return false, err
+		}
+		if !s.paused && !s.ended && s.due < before { // due is 0 until the leader has worked it out
+			return true, nil
+		}
+	}
+	return false, it.Err()
 }
 
 func countRows(v *core.View, kind byte, incarnation uint64) (n int, err error) {

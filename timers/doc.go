@@ -30,6 +30,9 @@
 //	a leader's time was ahead of the        the time in the entry is the median of the
 //	others'                                 nodes' clocks, see consensus
 //
+// Schedules have due times outside the table. After an outage, the leader holds the timers until the schedules have
+// caught up, for at most 10 s. Each of their fires first fires the earlier timers (FireBefore), so both keep their order.
+//
 // The cost of a fire depends only on the timers that are due, not on those that wait:
 // the leader remembers when the earliest is due, and looks at the table only when that
 // has changed. A million waiting timers still cost appends some processor time: each flush

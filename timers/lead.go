@@ -17,6 +17,10 @@ const (
 	maxWait = time.Second
 	// After a fire that was refused.
 	retryPause = 100 * time.Millisecond
+	// A timer that is later than this shows that there was an outage.
+	overdueAfter = time.Second
+	// maxYield is how long the timers wait for other loops after an outage.
+	maxYield = 10 * time.Second
 )
 
 // Cluster is the part of a consensus.Node that the leader's loop uses.
@@ -52,11 +56,16 @@ type Leader struct {
 	logger  *slog.Logger
 	next    int64 // when to look at the table
 	late    bool  // the last fire was refused
+
+	// outageEnd is when the leader noticed the last outage, or 0 if the timers have caught up with it.
+	outageEnd int64
+	// yields is true until the other loops have caught up with the last outage. A new leader follows an outage.
+	yields bool
 }
 
 // Lead returns a leader that has not looked at the table yet.
 func (t *Table) Lead(c Cluster, logger *slog.Logger) *Leader {
-	return &Leader{table: t, cluster: c, logger: logger, next: math.MinInt64}
+	return &Leader{table: t, cluster: c, logger: logger, next: math.MinInt64, outageEnd: c.Now(), yields: true}
 }
 
 // Step fires timers that are due, and returns when the next may be, in cluster time, unless one is
@@ -67,7 +76,11 @@ func (l *Leader) Step(ctx context.Context) (next int64, err error) {
 		return l.next, nil
 	}
 	if l.next, err = earliest(l.cluster); err != nil || l.next > l.cluster.Now() {
+		l.outageEnd, l.yields = 0, false
 		return l.next, err
+	}
+	if waits, err := l.waitsForOthers(); waits || err != nil {
+		return l.cluster.Now() + int64(retryPause), err
 	}
 	refused := l.cluster.Propose(ctx, ops.Fire, encodeFire(maxFire))
 	late := refused != nil && !outage.MayBePlanned(refused)
@@ -77,8 +90,29 @@ func (l *Leader) Step(ctx context.Context) (next int64, err error) {
 	l.late = late
 	if refused != nil {
 		l.next = l.cluster.Now() + int64(retryPause)
+		l.outageEnd, l.yields = l.next, true
 	}
 	return l.next, nil // of one that has fired: there may be more
+}
+
+// waitsForOthers reports whether the due timers must wait for a loop that is catching up with an outage. Otherwise
+// a timeout could overtake a scheduled event that was due before it.
+func (l *Leader) waitsForOthers() (bool, error) {
+	now := l.cluster.Now()
+	if l.outageEnd == 0 && l.next < now-int64(overdueAfter) {
+		l.outageEnd, l.yields = now, true
+	}
+	if l.yields && now < l.outageEnd+int64(maxYield) {
+		v := l.cluster.View()
+		defer v.Close()
+		for _, c := range l.table.clocks {
+			if behind, err := c.IsBehind(v, min(now, l.outageEnd)); behind || err != nil {
+				return behind, err
+			}
+		}
+	}
+	l.yields = false
+	return false, nil
 }
 
 // earliest returns when the first timer is due, math.MaxInt64 if there is none.

@@ -21,6 +21,7 @@ const maxFire = 1000
 type Table struct {
 	owners      map[string]Owner
 	batchOwners []batchOwner
+	clocks      []clockOwner
 	// sooner is the earliest due time that was set since the leader looked last.
 	sooner atomic.Int64
 }
@@ -37,6 +38,9 @@ func (t *Table) Register(o Owner) {
 	t.owners[o.Name()] = o
 	if b, ok := o.(batchOwner); ok {
 		t.batchOwners = append(t.batchOwners, b)
+	}
+	if c, ok := o.(clockOwner); ok {
+		t.clocks = append(t.clocks, c)
 	}
 }
 
@@ -63,28 +67,43 @@ func (t *Table) observe(_ uint64, notes []any) {
 // fire takes the timers that are due off the table. Its message has one field, 1: at most how
 // many, so that a later version with another limit executes earlier entries as before.
 func (t *Table) fire(tx *core.Tx, limit int) ([]byte, error) {
-	due, err := dueKeys(tx, limit)
+	due, err := dueKeys(tx, tx.Now(), limit)
 	if err != nil {
 		return nil, err
 	}
+	return nil, t.fireRows(tx, due)
+}
+
+// FireBefore fires at most limit of the timers that were due before a time, and returns their number. An owner with
+// due times of its own calls it before it acts for such a time. It must not hold rows that a timer can change.
+func (t *Table) FireBefore(tx *core.Tx, before int64, limit int) (int, error) {
+	tx = tx.In(name)
+	due, err := dueKeys(tx, min(before-1, tx.Now()), limit)
+	if len(due) == 0 || err != nil {
+		return 0, err
+	}
+	return len(due), t.fireRows(tx, due)
+}
+
+func (t *Table) fireRows(tx *core.Tx, due [][]byte) error {
 	for _, key := range due {
 		if err := t.fireRow(tx, key); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	for _, o := range t.batchOwners {
 		if err := o.Fired(tx.In(o.Name())); err != nil {
-			return nil, fmt.Errorf("finish the timers of %s: %w", o.Name(), broken{err})
+			return fmt.Errorf("finish the timers of %s: %w", o.Name(), broken{err})
 		}
 	}
-	return nil, nil
+	return nil
 }
 
-// dueKeys returns the keys of the first timers that are due. A timer that sets
+// dueKeys returns the keys of the first timers that are due at a time. A timer that sets
 // another for a time that has passed does not find it among them: that fires in
 // the next entry, and not in this one for ever.
-func dueKeys(tx *core.Tx, limit int) ([][]byte, error) {
-	it := tx.Scan(nil, Timer{Due: max(tx.Now(), 0), Number: math.MaxUint64}.key(), false)
+func dueKeys(tx *core.Tx, at int64, limit int) ([][]byte, error) {
+	it := tx.Scan(nil, Timer{Due: max(at, 0), Number: math.MaxUint64}.key(), false)
 	defer it.Close()
 	var keys [][]byte
 	for len(keys) < limit && it.Next() {

@@ -36,6 +36,12 @@ type batchOwner interface {
 	Owner
 }
 
+// clockOwner is an Owner that also has due times outside the table, for which its own loop acts.
+type clockOwner interface {
+	// IsBehind reports whether that loop has yet to act for a time before the given one.
+	IsBehind(v *core.View, before int64) (bool, error)
+}
+
 // Set sets a timer of an owner in the transaction of one of its operations. A time
 // that has passed is due at once. A due time below 0 panics: 1970 is the least.
 func (t *Table) Set(tx *core.Tx, owner Owner, due int64, payload []byte) Timer {

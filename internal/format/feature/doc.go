@@ -246,6 +246,12 @@ const (
 	// IndexedWaits indexes a wait for an event by all its equalities, and leaves large groups of waits to the leader. It
 	// holds a run's timers until the earlier events have reached the run's waits.
 	IndexedWaits = 8
+	// OrderedFires makes a schedule's fire first fire the timers that were due before its time.
+	OrderedFires = 8
+	// RestoredLimits makes the times that a schedule misses after a restore count toward its limit.
+	RestoredLimits = 8
+	// UnansweredFires makes a schedule remember that its last request has expired without a response.
+	UnansweredFires = 8
 	// LimitsInAll lets an update of a schedule set a limit that includes the fires so far.
 	LimitsInAll = 8
 	// LongEndings lets a full history take steps and results, and all that a run does after it was asked to end.
@@ -263,4 +269,6 @@ const (
 	LastingRuns = 8
 	// AnswersWakeRuns lets an answer about a changed wait for an event wake the runs that have such a wait.
 	AnswersWakeRuns = 8
+	// GraceNeedsNoAnswer drops the timer of a run's grace period without a person's answer, if new code does not set it.
+	GraceNeedsNoAnswer = 8
 )
