@@ -124,7 +124,7 @@ type Run struct {
 	Correlation string
 	History     []Range
 	Ended       bool
-	// Feature is the cluster's feature level when the run was assigned. Workers of 0.7.0 read it.
+	// Feature is the cluster's feature level when the run was assigned.
 	Feature uint32
 	// Rules is the version of the replay algorithm that the run uses (see package replayrules). 0 means that no
 	// version is set. The worker's first commit may then set one; otherwise version 1 applies.

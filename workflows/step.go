@@ -50,7 +50,9 @@ type StepOptions struct {
 type stepSpec struct {
 	name    string
 	options StepOptions
-	call    func(ctx context.Context, input json.RawMessage) (json.RawMessage, error)
+	// namedRetry is the retry policy as the last call of With has named it, or nil; see step_stored.go.
+	namedRetry *Retry
+	call       func(ctx context.Context, input json.RawMessage) (json.RawMessage, error)
 	// check returns an error if the workflow's code cannot decode a result.
 	check func(result json.RawMessage) error
 	err   error // set if the arguments of NewStep were invalid
@@ -147,6 +149,7 @@ func (m *machine) begin(o *op) {
 // proceed starts an attempt of a step without waiting in the step's queue.
 func (m *machine) proceed(o *op) {
 	o.lost = false
+	m.followUnrecordedStart(o)
 	if o.step.once() {
 		m.emitStarted(o)
 	}
@@ -220,6 +223,7 @@ func (m *machine) applyWorkerLost(in input) {
 		if o.state != opAsked {
 			continue
 		}
+		m.followLostAttempt(o)
 		retry := &o.step.options.Retry
 		lost := workerLost(o.name)
 		undone := m.replay.undone[in.at] != 0
@@ -284,10 +288,11 @@ const reasonStepFailed = "step failed"
 // With returns the same step with other options. It keeps each option that is zero in options, also within Retry. To
 // remove options, call With(StepOptions{}) first, which removes them all.
 func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
+	spec := *s.spec
+	spec.namedRetry = new(options.Retry)
 	if !reflect.ValueOf(options).IsZero() {
 		keepUnset(reflect.ValueOf(&options).Elem(), reflect.ValueOf(s.spec.options))
 	}
-	spec := *s.spec
 	spec.options = options
 	return Step[In, Out]{&spec}
 }

@@ -271,4 +271,6 @@ const (
 	AnswersWakeRuns = 8
 	// GraceNeedsNoAnswer drops the timer of a run's grace period without a person's answer, if new code does not set it.
 	GraceNeedsNoAnswer = 8
+	// InheritedAttempts lets a Go worker record the start, or the loss, of a step whose limit of attempts Step.With has kept.
+	InheritedAttempts = 8
 )

@@ -1,0 +1,55 @@
+package workflows
+
+import (
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
+)
+
+// Up to release 0.7.0, Step.With dropped the options that it did not name. Most options do not affect a replay, because
+// the history records what they have caused. The limit of attempts does: it decides whether a step's start is recorded,
+// and whether a step survives the loss of its worker.
+
+// changeAttempts names the change of behaviour (see Version) by which a lost worker ends a step whose limit of attempts,
+// or whose Retry.Exhausted, was inherited through Step.With.
+const changeAttempts = "edri.attempts"
+
+// inheritsAttempts reports whether Step.With has kept a limit of attempts, or its consequence, that it did not name.
+func (s *stepSpec) inheritsAttempts() bool {
+	named, retry := s.namedRetry, &s.options.Retry
+	return named != nil && (named.Attempts != retry.Attempts || named.Exhausted != retry.Exhausted)
+}
+
+// dropInheritedAttempts gives one call of a step the retry policy that Step.With has named.
+func (o *op) dropInheritedAttempts() {
+	spec := *o.step.stepSpec
+	spec.options.Retry = *spec.namedRetry
+	o.step.stepSpec = &spec
+}
+
+// followUnrecordedStart lets a step that has inherited its single attempt run at least once, if the history shows that
+// it began without a record of its start, or if that record must not be written yet.
+func (m *machine) followUnrecordedStart(o *op) {
+	if !o.step.once() || !o.step.inheritsAttempts() || m.replay.recorded(KindStepStarted, o.seq) {
+		return
+	}
+	// A recorded hash proves nothing, because a stopping worker records it before the start; see live.recordable.
+	rested := m.call.replays != 0 && m.replay.rests && m.rules() >= replayrules.Defaults07
+	if m.replay.expects() || rested || m.mayRollBack() {
+		o.dropInheritedAttempts()
+	}
+}
+
+// followLostAttempt is called when a step has lost its worker. If that uses up the attempts, an inherited policy
+// applies only if the run has not passed this point without it.
+func (m *machine) followLostAttempt(o *op) {
+	limit := o.step.options.Retry.Attempts
+	if limit <= 1 || o.attempt < limit || !o.step.inheritsAttempts() {
+		return
+	}
+	if m.mayRollBack() && !m.replay.expects() || !m.adopts(changeAttempts) {
+		o.dropInheritedAttempts()
+	}
+}
+
+// mayRollBack reports whether a worker of 0.7.0 may yet have to replay the run's new records.
+func (m *machine) mayRollBack() bool { return m.run.Feature < feature.InheritedAttempts }
