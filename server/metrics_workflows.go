@@ -21,7 +21,7 @@ var (
 	descWorkflowReady   = gaugeDesc("workflow_ready", "Number of workflow runs that wait for a worker. Read this metric from the leader.")
 	descPausedRuns      = gaugeDesc("workflow_paused", "Number of paused workflow runs, by cause: failure, or request (somebody paused the run). Read this metric from the leader.", "by")
 	descFailingSteps    = gaugeDesc("workflow_failing_steps", "Number of workflow steps that are being retried. Read this metric from the leader.")
-	descUnresolved      = gaugeDesc("workflow_unresolved_failures", "Number of runs that failed, timed out or left unfinished work, and that nobody has retried, reset or dismissed. A run does not count if its only problem is an interrupted call. Read this metric from the leader.")
+	descUnresolved      = gaugeDesc("workflow_unresolved_failures", "Number of runs that failed, timed out or left unfinished work, and that nobody has retried, reset or dismissed. A run does not count if its only problem is a call that a cancel, a termination or a reset has interrupted. Read this metric from the leader.")
 	descForgottenRuns   = gaugeDesc("workflow_forgotten_failures", "Number of failed workflow runs that retention deleted before anybody retried or dismissed them. Clear the count with 'edri workflow dismiss-forgotten'.")
 	descRunFailures     = gaugeDesc("workflow_runs_failed_total", "Number of workflow runs that failed or timed out. Every node counts the same runs.")
 	descStepFailures    = gaugeDesc("workflow_step_failures_total", "Number of failed attempts of workflow steps. Every node counts the same attempts.")

@@ -269,7 +269,7 @@ func checkAnswered(d Defined, history []event.Recorded, dir string) (answered bo
 		if err != nil {
 			return false, err
 		}
-		decided, ok := changes.Decide(diverged.question.calls, answers)
+		decided, ok := changes.Decide(diverged.question.calls, changes.WithGraceAnswer(answers))
 		if !ok {
 			return false, failed
 		}

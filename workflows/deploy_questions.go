@@ -217,6 +217,7 @@ func (c *recordedCall) read(e *event.Recorded, undone bool) {
 		identity
 		RetryIn string `json:"retry_in"`
 		Blocks  bool   `json:"blocks"`
+		Grace   bool   `json:"grace"`
 	}
 	if decode(e.Data, &data) != nil || data.Seq != c.Seq {
 		return
@@ -234,9 +235,12 @@ func (c *recordedCall) read(e *event.Recorded, undone bool) {
 	case KindChildStarted:
 		c.begin(changes.Child, data.Type, e)
 	case KindTimerSet:
-		if c.Kind == changes.Request { // the wait before its next attempt
+		switch {
+		case c.Kind == changes.Request: // the wait before its next attempt
 			c.open = true
-		} else {
+		case data.Grace:
+			c.begin(changes.Timer, changes.GraceTimer, e)
+		default:
 			c.begin(changes.Timer, changes.Timer, e)
 		}
 	case KindTimerFired:

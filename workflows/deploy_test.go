@@ -548,3 +548,25 @@ func TestVersionIsNewAfterACommitThatLeftRecordsBehind(t *testing.T) {
 		}
 	}, flow)
 }
+
+func TestAddingAForgottenAwaitNeedsNoAnswer(t *testing.T) {
+	var bank keyedBank
+	paying := func(awaits bool) workflows.Defined {
+		return shop(func(ctx workflows.Context) (err error) {
+			payment := bank.step("pay").Start(ctx, "a")
+			if awaits {
+				_, err = payment.Get(ctx)
+			}
+			return err
+		})
+	}
+	inWorld(t, func(w *world) {
+		w.start("shop", "r", nil)
+		time.Sleep(5 * time.Second)
+		w.redeploy([]workflows.Defined{paying(true)})
+		w.isPaused(false)
+		completed[int](w, "r")
+		bank.has(w.T, "a")
+		w.succeeds(workflows.Check(paying(true), w.eventsOfRun("r")))
+	}, paying(false))
+}

@@ -229,6 +229,8 @@ type TimerRecord struct {
 	For string `json:"for"`
 	// Failed is set if the timer is the wait before a request's next attempt.
 	Failed *FailedRequest `json:"failed,omitempty"`
+	// Grace is true if the timer limits the run's wait for its open work after a success.
+	Grace bool `json:"grace,omitempty"`
 }
 
 // FailedRequest describes the failed attempt of a request.

@@ -84,11 +84,14 @@ func (m *machine) awaitOpenWork() {
 
 // beginGrace sets the timer that limits the wait for open work. Updates go to the next run from now on.
 func (m *machine) beginGrace() *op {
-	m.settling.grace = m.setTimer(&scope{m: m}, m.def.gracePeriod())
-	if m.settling.grace.done { // the run has reached a limit
+	o, period := m.open(&scope{m: m}, opTimer, ""), m.def.gracePeriod()
+	m.settling.grace = o
+	if o.done { // the run has reached a limit
 		m.listOverdueWork()
+		return o
 	}
-	return m.settling.grace
+	m.emitOpen(o, KindTimerSet, mustMarshal(TimerRecord{Seq: o.seq, For: period.String(), Grace: true}), SetTimer{o.seq, period})
+	return o
 }
 
 // listOverdueWork lists the work that is open when the grace period ends. The run's end then cancels that work.

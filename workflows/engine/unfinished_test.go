@@ -246,3 +246,19 @@ func TestInterruptedCallsFireNoAlert(t *testing.T) {
 		t.Errorf("got %d unresolved failures, %v; want 1", stats.Unresolved, err)
 	}
 }
+
+func TestCallsThatTheGracePeriodHasCutShortRaiseAnAlarm(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	left := []*edriv1.UnfinishedWork{{Kind: unfinished.CallInterrupted, Name: "charge", Count: 1}}
+	o.begin(&edriv1.StartRun{Id: "routine", Type: "order"})
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "routine", Advance: 1, Nonce: 1, Unfinished: left}))
+	o.Must(terminateRun("routine", ""))
+	o.expectAlarm()
+	for i := range failedMany {
+		id := fmt.Sprint("o-", i)
+		o.begin(&edriv1.StartRun{Id: id, Type: "order"})
+		o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: id, Advance: 1, Nonce: 1, Unfinished: left, Records: []*edriv1.RunRecord{completeRecord("1")}}))
+	}
+	o.expectAlarm("5 runs", "grace period", "call charge was interrupted")
+}

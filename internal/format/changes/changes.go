@@ -1,6 +1,7 @@
 package changes
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -15,6 +16,15 @@ const (
 	Event   = "event"
 	Timer   = "timer"
 )
+
+// GraceTimer is the Call.Name of the timer that limits a run's wait for its open work after a success.
+const GraceTimer = "edri.grace"
+
+// WithGraceAnswer adds the answer that no person needs to give. The timer of a grace period does no work, so it is
+// dropped if new code has not returned yet.
+func WithGraceAnswer(answers []Answer) []Answer {
+	return append(answers, Answer{Name: GraceTimer, Until: math.MaxInt64})
+}
 
 // MaxCalls limits the calls in one pause. A replay finds any further calls after the answer.
 const MaxCalls = 1000

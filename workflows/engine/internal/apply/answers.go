@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/changes"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -68,6 +69,9 @@ func (x *execution) block(r *rows.Run, reason, details []byte) error {
 	answers, err := readAnswers(x.tx, r.Type)
 	if err != nil {
 		return err
+	}
+	if x.tx.Feature() >= feature.GraceNeedsNoAnswer {
+		answers = changes.WithGraceAnswer(answers)
 	}
 	if len(answers) > 0 && len(r.History) < maxAnsweredRanges && r.Events < limits.MaxEvents {
 		if answered, ok := changes.Decide(changedCalls(details), answers); ok {

@@ -36,7 +36,8 @@ type Unresolved struct {
 	// ErrorType is the type of the error. For a pause, it is the exception's class, or else the reason for the pause.
 	ErrorType string
 	Blamed    bool // true if the step probably crashes its worker
-	// OnlyInterrupted is true if the run's only problem is that steps or requests were interrupted.
+	// OnlyInterrupted is true if the run's only problem is that steps or requests were interrupted, and the end of a
+	// grace period after a success was not the cause.
 	OnlyInterrupted bool
 }
 
@@ -90,6 +91,12 @@ func FailureState(v *core.View, r *rows.Run) (workflows.FailureState, error) {
 	return EndedState(func(key []byte) ([]byte, error) { return v.Get(rows.Table, key) }, r)
 }
 
+// hasSucceededUndisturbed reports whether a run has completed or continued as new, and nobody has canceled it. Only the
+// end of its grace period can have interrupted a call of such a run.
+func hasSucceededUndisturbed(r *rows.Run) bool {
+	return (r.Status == rows.StatusCompleted || r.Status == rows.StatusContinued) && !r.Is(rows.FlagCanceling)
+}
+
 // UnresolvedOf returns a run's failure if nobody has dealt with it. It returns the zero value if there is no such
 // failure, or if the run has been deleted.
 func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
@@ -109,8 +116,13 @@ func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 		}
 		u.Unfinished = left.Summary()
 		if state == workflows.FailureUnfinished {
-			u.ErrorType, u.Error = string(state), history.CutText(u.Unfinished)
+			text := u.Unfinished
 			u.OnlyInterrupted = left.OnlyInterrupted()
+			if u.OnlyInterrupted && hasSucceededUndisturbed(r) {
+				// The other text keeps these runs apart from the groups that raise no alarm.
+				text, u.OnlyInterrupted = "at the end of the grace period, "+text, false
+			}
+			u.ErrorType, u.Error = string(state), history.CutText(text)
 			return u, nil
 		}
 		o, err := rows.OutcomeOf(v, number)
