@@ -3,12 +3,14 @@ package workflows
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // Error is an error as the journal keeps it. A workflow's code gets it from a step, a child or a
@@ -18,7 +20,7 @@ type Error struct {
 	// else the Go type's name. edri's own types begin with "edri.".
 	Type    string `json:"type"`
 	Message string `json:"message"`
-	// Details are JSON that the code added.
+	// Details are JSON that the code added. Details above 256 KiB are not kept, and the message then says so.
 	Details json.RawMessage `json:"details,omitempty"`
 	// Final says that the operation must not be retried.
 	Final bool `json:"final,omitempty"`
@@ -37,6 +39,8 @@ type Error struct {
 	parent *machine `json:"-"`
 	// retryIn replaces the backoff before a step's next attempt, if it is positive.
 	retryIn time.Duration `json:"-"`
+	// droppedBytes is the size of details that were too large to keep, until toRecorded notes that in the message.
+	droppedBytes int `json:"-"`
 }
 
 // Types of errors of edri itself.
@@ -118,11 +122,17 @@ func appendWrapped(list []WrappedError, err error) []WrappedError {
 // stays in a workflow's code is created again by each replay, and must match as it did in earlier releases.
 func toRecorded(err error) *Error {
 	e := toError(err)
-	if e == nil || len(e.toWrap) == 0 {
+	if e == nil || len(e.toWrap) == 0 && e.droppedBytes == 0 {
 		return e
 	}
 	made := *e
-	made.Wrapped, made.toWrap = e.toWrap, nil
+	if len(e.toWrap) > 0 {
+		made.Wrapped, made.toWrap = e.toWrap, nil
+	}
+	if e.droppedBytes > 0 {
+		loss := fmt.Sprintf("%s%d bytes are more than %d)", incomplete, e.droppedBytes, maxDetails)
+		made.Message, made.droppedBytes = errortext.Cut(e.Message, maxMessage-len(loss))+loss, 0
+	}
 	return &made
 }
 

@@ -1,10 +1,11 @@
 package workflows
 
 import (
-	"bytes"
-	"log/slog"
+	"errors"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 func TestTheLastErrorOfATimeoutIsNoLossyValue(t *testing.T) {
@@ -14,12 +15,19 @@ func TestTheLastErrorOfATimeoutIsNoLossyValue(t *testing.T) {
 	}
 }
 
-func TestDroppedDetailsOfAnErrorAreLogged(t *testing.T) {
-	var logged bytes.Buffer
-	defer slog.SetDefault(slog.Default())
-	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
-	e := toError(NewError("declined", "no", strings.Repeat("x", maxDetails)))
-	if e.Details != nil || !strings.Contains(logged.String(), "type=declined") {
-		t.Errorf("got %d bytes of details, and the log %q", len(e.Details), &logged)
+func TestAnErrorSaysThatItsDetailsWereTooLarge(t *testing.T) {
+	large := NewError("declined", "no", strings.Repeat("x", maxDetails))
+	const want = "no (its details are incomplete: 262146 bytes are more than 262144)"
+	for name, err := range map[string]error{
+		"plain": large, "final": Final(large), "from an SDK": errorOf(&foreign.Error{Type: large.Type, Message: large.Message, Details: large.Details}),
+	} {
+		if e := toRecorded(toRecorded(err)); e.Type != "declined" || e.Message != want || e.Details != nil {
+			t.Errorf("%s: got %q with %d bytes of details", name, e, len(e.Details))
+		}
+	}
+	// An error that stays in the workflow's code keeps its message, because each replay creates it again.
+	e := toError(large)
+	if err := e.Decode(new(string)); e.Message != "no" || !errors.Is(err, &Error{Type: ErrorTooLarge}) {
+		t.Errorf("got %q, and Decode returns %v", e, err)
 	}
 }

@@ -66,7 +66,12 @@ func Final(err error) error {
 }
 
 // Decode reads the details into v.
-func (e *Error) Decode(v any) error { return json.Unmarshal(e.Details, v) }
+func (e *Error) Decode(v any) error {
+	if e.droppedBytes > 0 {
+		return tooLarge("details of error "+e.Type, e.droppedBytes, maxDetails)
+	}
+	return json.Unmarshal(e.Details, v)
+}
 
 // toError converts err to an *Error that is small enough for an event. If err wraps an *Error, that error
 // supplies Type, Details and Final. Otherwise the type comes from an event.Error's code, or from typeName.

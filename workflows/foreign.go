@@ -269,7 +269,7 @@ func (c *foreignCode) look(kind, name string, input json.RawMessage) (json.RawMe
 		c.crash(reasonPanic, ErrorPanic, "the SDK has split its answer to a look", "")
 		return nil, errors.New("the worker's answer is not in the protocol")
 	case d.Error != nil:
-		return nil, errorOf(d.Error)
+		return nil, toRecorded(errorOf(d.Error))
 	}
 	return encode("result of "+kind+" "+name, valueOf(d.Value))
 }

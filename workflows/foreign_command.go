@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
@@ -181,7 +182,7 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 		next = &continued{do.Value, do.Version}
 	case "crash":
 		if do.Signal == "" {
-			c.crash(reasonPanic, ErrorPanic, do.Message, do.Stack)
+			c.crash(reasonPanic, ErrorPanic, gist.AsException(do.Message), do.Stack)
 			return true
 		}
 		e := invalid("%s", errortext.Cut(do.Message, maxMessage))
@@ -278,7 +279,7 @@ func (c *foreignCode) answer(do *foreign.Command) {
 		panic(fmt.Sprintf("the run has no open update %.200q", do.ID))
 	}
 	if do.Error != nil {
-		c.m.answer(do.ID, nil, errorOf(do.Error))
+		c.m.answer(do.ID, nil, toRecorded(errorOf(do.Error)))
 		return
 	}
 	result, err := encode("result of update "+do.ID, valueOf(do.Value))

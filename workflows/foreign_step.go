@@ -38,15 +38,24 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		a.Rules = t.r.run.Rules
 	}
 	a.Origin = t.output.origin
+	// The step's function cannot be told that its details are refused. So it is stopped, and the run is paused.
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
 	a.Why = func() string { return whyCanceled(context.Cause(ctx)) }
+	a.RefuseBeat = func(why *foreign.Error) { stop(refusedResult{errorOf(why)}) }
 	a.Beat = func(details json.RawMessage) {
 		if string(details) == "null" {
 			details = nil
 		}
-		_ = Heartbeat(ctx, valueOf(details)) // the SDK itself reports details that are too large
+		if err := Heartbeat(ctx, valueOf(details)); err != nil {
+			stop(refusedResult{Final(err)})
+		}
 	}
 	r, err := t.r.foreign.Attempt(ctx, a)
+	refused, isRefused := errors.AsType[refusedResult](context.Cause(ctx))
 	switch {
+	case isRefused && (err != nil || r.Error != nil): // a step that has succeeded needs no details
+		return nil, refused
 	case err != nil:
 		return nil, err
 	case r.Error != nil && r.Error.Type == ErrorCanceled && ctx.Err() != nil:
@@ -95,7 +104,7 @@ func whyCanceled(cause error) string {
 	switch {
 	case errors.As(cause, new(timeoutError)):
 		return foreign.Timeout
-	case errors.Is(cause, errStepCanceled):
+	case errors.Is(cause, errStepCanceled), errors.As(cause, new(refusedResult)):
 		return foreign.Canceled
 	case errors.Is(cause, errShutdown):
 		return foreign.Shutdown

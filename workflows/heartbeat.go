@@ -8,11 +8,14 @@ import (
 
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 const (
 	// maxHeartbeat limits the size of a heartbeat's details, because a history may store them many times.
 	maxHeartbeat = 64 << 10
+	// maxHeartbeatNesting leaves room for the record and the errors that enclose the details; see maxResultNesting.
+	maxHeartbeatNesting = 490
 	// heartbeatPace is how long the worker waits before it first records the progress details of an attempt's
 	// heartbeats. The wait grows by 1/heartbeatPart with each record. An attempt makes about 100 records in its
 	// first hour, and 260 in its first day.
@@ -29,8 +32,8 @@ const (
 // (details) describes the step's progress; nil keeps the previous details. The next attempt reads them with
 // HeartbeatDetails, and the error of a heartbeat timeout includes them.
 //
-// Heartbeat returns an *Error if JSON cannot hold all of the details (ErrorInvalid) or if they exceed 64 KiB
-// (ErrorTooLarge). The previous details are then kept, and the heartbeat still counts.
+// Heartbeat returns an *Error if JSON cannot hold all of the details or they nest too deeply (ErrorInvalid), or if they
+// exceed 64 KiB (ErrorTooLarge). The previous details are then kept, and the heartbeat still counts.
 func Heartbeat(ctx context.Context, details any) error {
 	t := taskOf(ctx)
 	t.alive()
@@ -43,6 +46,9 @@ func Heartbeat(ctx context.Context, details any) error {
 	}
 	if err := t.checkSent("details of a heartbeat", details, lossless.OwnType); err != nil {
 		return err
+	}
+	if depth := jsonvalue.Nesting(data); depth > maxHeartbeatNesting {
+		return invalid("details of a heartbeat: arrays and objects nest %d levels deep, and the limit is %d", depth, maxHeartbeatNesting)
 	}
 	t.setDetails(data)
 	return nil
@@ -127,26 +133,4 @@ func (t *task) stopHeartbeats() {
 	if t.due != nil {
 		t.due.Stop()
 	}
-}
-
-// dropHeartbeats prevents heartbeat details from blocking a run. After the cluster has refused a commit, it removes
-// the details from that commit's inputs, and reports whether there were any. The workflow's code then gets the
-// remaining inputs again.
-func (r *live) dropHeartbeats() bool {
-	var front []pending
-	dropped := false
-	for _, p := range r.batch {
-		res := p.result
-		if res != nil && res.heartbeat != nil && (res.goesOn || res.err != nil) {
-			res.heartbeat, dropped = nil, true
-			if res.goesOn {
-				continue
-			}
-		}
-		front = append(front, p)
-	}
-	if dropped {
-		r.restart(front)
-	}
-	return dropped
 }

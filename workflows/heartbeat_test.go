@@ -196,13 +196,12 @@ func TestDetailsAroundACrash(t *testing.T) {
 		dies bool // the worker, and does not come back
 		told []int
 	}{
-		"dead before the commit":       {workflowstest.Fate{LoseBefore: true}, true, []int{0, 11}},
-		"dead after the commit":        {workflowstest.Fate{LoseAfter: true}, true, []int{0, 22}},
-		"lost before the commit":       {workflowstest.Fate{LoseBefore: true}, false, []int{0, 22}}, // it is sent again
-		"lost after the commit":        {workflowstest.Fate{LoseAfter: true}, false, []int{0, 22}},
-		"the answer is lost":           {workflowstest.Fate{LoseAnswer: true}, false, []int{0}},
-		"refused for now":              {workflowstest.Fate{Refuse: event.Errorf(event.CodeOverloaded, "not now")}, false, []int{0}},
-		"refused, and not the results": {workflowstest.Fate{Refuse: event.Errorf(event.CodeInvalid, "no such kind")}, false, []int{0}},
+		"dead before the commit": {workflowstest.Fate{LoseBefore: true}, true, []int{0, 11}},
+		"dead after the commit":  {workflowstest.Fate{LoseAfter: true}, true, []int{0, 22}},
+		"lost before the commit": {workflowstest.Fate{LoseBefore: true}, false, []int{0, 22}}, // it is sent again
+		"lost after the commit":  {workflowstest.Fate{LoseAfter: true}, false, []int{0, 22}},
+		"the answer is lost":     {workflowstest.Fate{LoseAnswer: true}, false, []int{0}},
+		"refused for now":        {workflowstest.Fate{Refuse: event.Errorf(event.CodeOverloaded, "not now")}, false, []int{0}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var told []int
@@ -266,43 +265,41 @@ func TestDetailsThatWaitAreTheLast(t *testing.T) {
 	}, stepFlow("waits", step, struct{}{}))
 }
 
-// A cluster that does not know the kind of event refuses it, and the details of results
-// with it: the run goes on without.
-func TestRefusedHeartbeatsDoNotBlockARun(t *testing.T) {
+func TestDetailsOutliveARefusalOfAnotherStepsEffects(t *testing.T) {
 	var got []string
-	step := workflows.NewStep("s", func(ctx context.Context, _ struct{}) (int, error) {
+	counts := workflows.NewStep("counts", func(ctx context.Context, _ int) (int, error) {
 		got = append(got, told(ctx))
+		if workflows.Attempt(ctx) > 1 {
+			return 0, nil
+		}
+		time.Sleep(1500 * time.Millisecond)
+		return 0, errors.Join(workflows.Heartbeat(ctx, 7), errors.New("once more"))
+	})
+	emits := workflows.NewStep("emits", func(ctx context.Context, _ int) (int, error) {
+		time.Sleep(2 * time.Second)
 		workflows.Effects(ctx).Emit("ledger", "charged", 1)
-		if err := workflows.Heartbeat(ctx, 7); err != nil {
-			return 0, err
-		}
-		time.Sleep(time.Minute)
-		if workflows.Attempt(ctx) == 1 {
-			return 0, errors.New("once more")
-		}
 		return 0, nil
 	})
+	flow := shop(func(ctx workflows.Context) error {
+		return workflows.All(ctx, counts.Start(ctx, 0), emits.Start(ctx, 0))
+	})
 	inWorld(t, func(w *world) {
+		began := time.Now()
 		w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
-			for _, r := range a.Records {
-				if strings.Contains(string(r.Data), `"heartbeat":`) {
-					f.Refuse = event.Errorf(event.CodeInvalid, "no heartbeats here")
-				}
+			switch {
+			case time.Since(began) < 3*time.Second: // so that both results share a commit
+				f.Refuse = event.Errorf(event.CodeOverloaded, "later")
+			case a.Effects.Len() > 0 && len(got) == 1:
+				f.Refuse = event.Errorf(event.CodeDenied, "not yet")
 			}
 			return f
 		})
-		w.start("refused", "r", nil)
-		completed[string](w, "r")
-		if want := []string{"1:0 false", "2:0 false"}; !slices.Equal(got, want) {
+		w.start("shop", "r", nil)
+		completed[int](w, "r")
+		if want := []string{"1:0 false", "2:7 true"}; !slices.Equal(got, want) {
 			t.Errorf("the attempts were told %q, want %q", got, want)
 		}
-		if got := strings.Join(w.kinds("r"), " "); got != "started code.called step.failed timer.fired step.completed completed" {
-			t.Errorf("history %s", got)
-		}
-		if got := len(w.Stream("ledger")); got != 1 {
-			t.Errorf("%d effects", got)
-		}
-	}, stepFlow("refused", step, struct{}{}))
+	}, flow)
 }
 
 // Details that are repeated are recorded once, and those of steps that run at most once
@@ -333,11 +330,12 @@ func TestDetailsThatNobodyNeedsAreNotRecorded(t *testing.T) {
 }
 
 func TestDetailsThatCannotBeKept(t *testing.T) {
+	nested := json.RawMessage(strings.Repeat("[", 600) + strings.Repeat("]", 600))
 	var got []string
 	step := workflows.NewStep("s", func(ctx context.Context, _ struct{}) (int, error) {
 		switch workflows.Attempt(ctx) {
 		case 1:
-			for _, details := range []any{strings.Repeat("x", 64<<10-2), "kept", strings.Repeat("x", 64<<10-1), func() {}} {
+			for _, details := range []any{strings.Repeat("x", 64<<10-2), "kept", strings.Repeat("x", 64<<10-1), func() {}, nested} {
 				err := workflows.Heartbeat(ctx, details)
 				var e *workflows.Error
 				if errors.As(err, &e) {
@@ -361,7 +359,7 @@ func TestDetailsThatCannotBeKept(t *testing.T) {
 		if got := completed[string](w, "r"); !strings.HasPrefix(got, "edri.too_large") {
 			t.Errorf("a step that returns the refusal: %s", got)
 		}
-		want := []string{"<nil>", "<nil>", "edri.too_large", "edri.invalid", "0 false", "kept true"}
+		want := []string{"<nil>", "<nil>", "edri.too_large", "edri.invalid", "edri.invalid", "0 false", "kept true"}
 		if !slices.Equal(got, want) {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}

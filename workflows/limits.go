@@ -11,7 +11,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/workflows/internal/errortext"
 	"github.com/edri-io/edri/workflows/internal/jsonvalue"
@@ -150,9 +149,8 @@ func (e *Error) bounded() *Error {
 	made := *e
 	made.Type, made.Message = errortext.Cut(e.Type, event.MaxNameBytes), errortext.Cut(e.Message, maxMessage)
 	if len(e.Details) > maxDetails {
-		// The message does not mention the loss, because a replay must make the same error as earlier releases.
-		warnings.Process().Warn(warnings.ErrorDetailsTooLarge, "an error is recorded without its details, which are too large", "type", made.Type, "bytes", len(e.Details), "limit", maxDetails)
-		made.Details = nil
+		// Only toRecorded mentions the loss, because a replay must make the same message as earlier releases.
+		made.Details, made.droppedBytes = nil, len(e.Details)
 	}
 	return &made
 }

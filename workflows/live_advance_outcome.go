@@ -125,8 +125,6 @@ func (r *live) refused(err *event.Error) {
 		r.askAndRedo()
 	case code == event.CodeCheckFailed && r.m != nil && r.m.end != nil && !r.insist:
 		r.redoWithUnreadEntries()
-	case r.dropHeartbeats():
-		r.h.cfg.reporter().Warn(warnings.HeartbeatDetailsLost, "details of heartbeats are not recorded", "run", r.run.ID, "error", err)
 	case !own:
 		r.failEffects(err)
 	case r.sent.Block != nil && len(r.sent.Records) == 0:

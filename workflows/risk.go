@@ -96,18 +96,26 @@ func (r Risks) Left(risks []Risk) (left []Risk, kinds Risks) {
 	return left, kinds
 }
 
-// Reasons returns the explanations that a person should read before accepting the kinds in r. It explains the first
-// three risks of each kind, and says so if the list has more.
+// Reasons returns the explanations that a person should read before accepting the kinds in r. It gives up to three
+// for each kind and none twice, and says so if the list has more.
 func (r Risks) Reasons(risks []Risk) (reasons []string) {
 	const most = 3
+	hasMore := false
 	for kind := range r.Kinds() {
 		alike, _ := (^kind).Left(risks)
-		for _, risk := range alike[:min(len(alike), most)] {
-			reasons = append(reasons, risk.Why)
+		limit := len(reasons) + most
+		for _, risk := range alike {
+			switch {
+			case slices.Contains(reasons, risk.Why):
+			case len(reasons) < limit:
+				reasons = append(reasons, risk.Why)
+			default:
+				hasMore = true
+			}
 		}
-		if len(alike) > most {
-			reasons = append(reasons, "there are more risks of this kind, which the command line lists with --dry-run")
-		}
+	}
+	if hasMore {
+		reasons = append(reasons, "there are more risks, which the command line lists with --dry-run")
 	}
 	return reasons
 }

@@ -1,6 +1,7 @@
 package workflows_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/edri-io/edri/event"
@@ -16,11 +17,22 @@ func TestARefusalShowsThatAKindHasSeveralRisks(t *testing.T) {
 	for count, want := range map[int]string{
 		1: "a. If that is right, add --accept undone",
 		4: "a; b; c. If that is right, add --accept undone",
-		6: "a; b; c; there are more risks of this kind, which the command line lists with --dry-run; canceled. If that is right, add --accept undone,decided",
+		6: "a; b; c; canceled; there are more risks, which the command line lists with --dry-run. If that is right, add --accept undone,decided",
 	} {
 		got := event.AsError(workflows.RiskRepeat.Check(risks[:count])).Message
 		if got != want {
 			t.Errorf("%d risks: got %q, want %q", count, got, want)
 		}
+	}
+}
+
+func TestEqualReasonsAreGivenOnce(t *testing.T) {
+	t.Parallel()
+	risks := []workflows.Risk{
+		{Kind: workflows.RiskRepeat, Why: "a", Run: "one"}, {Kind: workflows.RiskRepeat, Why: "a", Run: "two"},
+		{Kind: workflows.RiskUndone, Why: "a"}, {Kind: workflows.RiskUndone, Why: "b"},
+	}
+	if got, want := workflows.AllRisks.Reasons(risks), []string{"a", "b"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -32,7 +32,7 @@ var unfinishedTexts = map[string]struct{ subject, predicate string }{
 	unfinished.StepFailing:         {"step", "has failed, and the run ended before its next attempt"},
 	unfinished.CallDropped:         {"call", "of earlier code may have taken effect, and the new code has not repeated it"},
 	unfinished.CallInterrupted:     {"call", "was interrupted, and may have taken effect"},
-	unfinished.CallOpen:            {"call", "has no result, and may take effect"},
+	unfinished.CallOpen:            {"call", "has no recorded result, and may have taken effect"},
 	unfinished.SignalDropped:       {"signal", "that came with a start was neither read nor passed to another run"},
 	unfinished.SignalLostInRace:    {"signal", "was received by a coroutine that had lost a race, and the code has not read its result"},
 	unfinished.CauseCompensated:    {"run", "with the same cause has compensated, so a service may have dropped this run's steps as repeats"},

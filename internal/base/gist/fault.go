@@ -33,6 +33,15 @@ func Reason(reason, fault string) string {
 	return reason
 }
 
+// AsException returns the text with which to record a fault of Python or JavaScript code. It adds a class if the text
+// has neither a class nor a place, because Error and Reason would take it for a panic of Go code.
+func AsException(text string) string {
+	if _, ok := exception(text); ok {
+		return text
+	}
+	return "Error: " + text
+}
+
 var (
 	// classFirst matches an exception whose place is missing or has an unusual name, such as bin/work:3.
 	classFirst = regexp.MustCompile(`^(\S+:\d+: )?(\w*(Error|Exception)(: |$)|[A-Z][a-z]\w*: )`)

@@ -17,7 +17,6 @@ var (
 	DoubtfulTime            = Warning{Code: "doubtful-time"}
 	DoubtfulWait            = Warning{Code: "doubtful-wait"}
 	DoubtfulWhere           = Warning{Code: "doubtful-where"}
-	ErrorDetailsTooLarge    = Warning{Code: "error-details-too-large"}
 	ExportLacksFiles        = Warning{Code: "export-lacks-files"}
 	ExportMatchesNothing    = Warning{Code: "export-matches-nothing"}
 	ExportPageIndex         = Warning{Code: "export-page-index"}

@@ -96,6 +96,8 @@ type Attempt struct {
 	Forgotten bool
 	// Beat takes a heartbeat. It does not wait.
 	Beat func(details json.RawMessage)
+	// RefuseBeat stops the attempt, because the details of a heartbeat cannot be recorded. It does not wait.
+	RefuseBeat func(why *Error)
 	// Sent is called once the attempt is queued for the SDK, and may be called again. It may be nil.
 	Sent func()
 	// Why returns one of the reasons below, once the attempt's context has ended.

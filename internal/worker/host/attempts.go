@@ -300,7 +300,8 @@ func (c *conn) result(result *foreign.Result, size int) bool {
 
 func (c *conn) beat(b *beat) {
 	if len(b.Details) > maxDetails {
-		b.Details = nil // it counts nevertheless
+		c.refuseBeat(b.ID, workflows.ErrorTooLarge, fmt.Sprintf("%d bytes are more than %d", len(b.Details), maxDetails))
+		return
 	}
 	c.mu.Lock()
 	k := c.calls[b.ID]
@@ -311,6 +312,16 @@ func (c *conn) beat(b *beat) {
 	c.mu.Unlock()
 	if k != nil {
 		k.attempt.Beat(b.Details)
+	}
+}
+
+// refuseBeat stops the attempt whose heartbeat has details that cannot be recorded.
+func (c *conn) refuseBeat(id uint64, errorType, why string) {
+	c.mu.Lock()
+	k := c.calls[id]
+	c.mu.Unlock()
+	if k != nil {
+		k.attempt.RefuseBeat(&foreign.Error{Type: errorType, Message: "details of a heartbeat: " + why, Final: true})
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
 )
@@ -42,8 +41,7 @@ func (c *conn) refuse(line []byte, why error) (answers bool, err error) {
 	case "result": // the function has run, and may have had effects
 		return c.result(&foreign.Result{ID: id, Error: failure, Pause: true}, len(failure.Message)), nil
 	case "beat":
-		c.beat(&beat{ID: id})
-		warnings.Reporter{Logger: c.logger()}.Warn(warnings.HeartbeatDetailsLost, "details of a heartbeat are not recorded", "error", failure.Message)
+		c.refuseBeat(id, failure.Type, failure.Message)
 		return false, nil
 	case "ack", "nak", "park", "skip", "frame", "end", "commit":
 		retry := kind == "nak" // otherwise a retry would repeat the work and the refusal

@@ -142,3 +142,23 @@ func TestABadSettlementFailsOnlyItsDelivery(t *testing.T) {
 	s.say(`{"ack":{"id":%d,"append":[{"stream":"bills","event":{"type":"bill"}}]}}`, last.ID)
 	n.first("bills")
 }
+
+func TestRefusedDetailsOfAHeartbeatPauseTheRun(t *testing.T) {
+	for want, details := range map[string]string{
+		"UTF-8":        "\"\xff\"",
+		"more than":    `"` + strings.Repeat("x", 64<<10) + `"`,
+		"levels deep,": strings.Repeat("[", 600) + strings.Repeat("]", 600),
+	} {
+		t.Run(want, func(t *testing.T) {
+			inMemory(t, func(t *testing.T, h *harness) {
+				s := h.connect(script{code: func(f *flow) { f.returns("%s", f.get(f.begin(`"op":"step","name":"s"`))) }})
+				h.start("r", "")
+				id := s.next("step").ID
+				s.say(`{"beat":{"id":%d,"details":%s}}`, id, details)
+				equal(t, s.next("cancel").Reason, "canceled")
+				s.say(`{"result":{"id":%d,"error":{"type":"edri.canceled"}}}`, id)
+				contains(t, h.paused(), "details of a heartbeat", want)
+			})
+		})
+	}
+}

@@ -115,7 +115,7 @@ func TestOperationsEndAsInGo(t *testing.T) {
 
 func TestBadCommandsPauseOnlyTheirRun(t *testing.T) {
 	for command, want := range map[string]string{
-		`"op":"crash","message":"boom at app.py:3","stack":"trace"`: `panic {"text":"boom at app.py:3","stack":"trace"}`,
+		`"op":"crash","message":"boom at app.py:3","stack":"trace"`: `panic {"text":"Error: boom at app.py:3","stack":"trace"}`,
 		`"op":"crash","message":"no number","signal":"count"`:       `invalid signal {"reason":"no number","signal":"count"}`,
 		`"op":"fly"`:                                       "command fly: this host does not know it",
 		`"op":"take","name":"s"`:                           "the run has no signal",

@@ -31,9 +31,9 @@ warnings:
     remedy: Check the part of the filter that the message names.
 
   - code: heartbeat-details-lost
-    in: [host]
-    meaning: The details of a heartbeat cannot be recorded, or the next attempt cannot decode them.
-    remedy: Send small details, and read them with the same type.
+    in: [go]
+    meaning: "`HeartbeatDetails` has returned false, because the details of an earlier attempt do not fit its type."
+    remedy: Read the details with the type that you pass to `Heartbeat`. After a deploy that changes that type, the step starts from the beginning.
 
   - code: tunnel-random-id
     in: [host]

@@ -9,7 +9,6 @@ export type WarningCode =
   | "doubtful-subscription"
   | "doubtful-wait"
   | "doubtful-where"
-  | "heartbeat-details-lost"
   | "ignored-effects"
   | "literal-star"
   | "lossy-value"

@@ -14,7 +14,6 @@ Code = Literal[
     "doubtful-where",
     "error-field-lost",
     "generator-not-closed",
-    "heartbeat-details-lost",
     "literal-star",
     "lossy-value",
     "middleware-skipped",
