@@ -121,7 +121,8 @@ func (s commandIDs) find(ctx context.Context, c Reader, stream string, types []s
 		found, inDoubt, err = search(ctx, c, q)
 	}
 	if inDoubt {
-		err = event.Errorf(event.CodeCompacted, "stream %q may have lost events with old ids, so command %q may have taken effect already", stream, id)
+		err = event.Errorf(event.CodeCompacted, "stream %q may have lost events with old ids, so command %q may have taken effect already"+
+			"; if you know that it has not, execute it without an id", stream, id)
 	}
 	return found, err
 }

@@ -86,7 +86,8 @@ export class CommandIds {
         if (!hasCode(error, "compacted")) throw error;
       }
     }
-    throw new EdriError("compacted", `stream "${stream}" may have lost events with old ids, so command "${id}" may have taken effect already`);
+    const doubt = `stream "${stream}" may have lost events with old ids, so command "${id}" may have taken effect already`;
+    throw new EdriError("compacted", `${doubt}; if you know that it has not, execute it without an id`);
   }
 }
 

@@ -76,6 +76,7 @@ class CommandIDs:
                 if error.code != "compacted":
                     raise
         doubt = f"stream {stream!r} may have lost events with old ids, so command {id!r} may have taken effect already"
+        doubt += "; if you know that it has not, execute it without an id"
         raise Error("compacted", doubt)
 
     def _find(self, id: str) -> Message | None:
