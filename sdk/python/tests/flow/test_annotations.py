@@ -268,18 +268,21 @@ class Models(Base):
         self.assertRaisesRegex(ValueError, "nanoseconds", delivery({"waits": [10**9]}).event.decode, model)
         self.assertEqual(delivery({"waits": [60]}).event.decode(model).waits, [timedelta(minutes=1)])
 
-    def test_models_for_partial_updates_warn(self):
+    def test_models_for_partial_updates_warn_only_of_other_defaults(self):
         change = pydantic.create_model("Change", a=(Optional[int], None), b=(Optional[int], None))
+        counted = pydantic.create_model("Counted", a=(int, 1))
 
         def handler(event: change):
             return event.model_dump(exclude_unset=True)
 
+        def counter(event: counted):
+            return event.model_dump(exclude_unset=True)
+
         with self.warns(""):
-            to_json(change(a=1, b=None))
-        with self.warns("arrive as set"):
-            to_json(change(a=1))
-        with self.warns("arrive as set"):
+            self.assertEqual(to_json(change(a=1)), '{"a":1}')
             Bound(handler, edri.Delivery, True)
+        with self.warns("arrive as set"):
+            Bound(counter, edri.Delivery, True)
 
     def test_constraints_hold_outside_models(self):
         @dataclass

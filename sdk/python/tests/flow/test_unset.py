@@ -1,4 +1,4 @@
-"""The unset fields of a Pydantic model stay unset inside a run, unless the run has older rules."""
+"""The unset fields of a Pydantic model stay unset, unless a run has older rules or a replay compares them."""
 
 import unittest
 from dataclasses import dataclass
@@ -64,9 +64,36 @@ def run_with(rules):
 
 class Unset(unittest.TestCase):
     def test_models_keep_their_unset_fields_inside_a_run(self):
-        unchanged = [["by_user", "tags"], "Rename", {"name": "a", "planId": None}]
-        self.assertEqual(run_with(CURRENT_RULES), [[["name"], ["plan"], ["name"]], *unchanged])
-        self.assertEqual(run_with(5), [[["name", "plan"]] * 3, *unchanged])
+        unchanged = [["by_user", "tags"], "Rename"]
+        self.assertEqual(run_with(CURRENT_RULES), [[["name"], ["plan"], ["name"]], *unchanged, {"name": "a"}])
+        self.assertEqual(run_with(5), [[["name", "plan"]] * 3, *unchanged, {"name": "a", "planId": None}])
+
+    def test_models_keep_their_unset_fields_in_events_requests_and_keys(self) -> None:
+        app = edri.App()
+
+        @app.handler("echo", types="patch")
+        def echo(patch: Patch) -> list[Patch]:
+            return [patch]
+
+        with cluster_with_rules(app, CURRENT_RULES) as cluster:
+            client = cluster.client
+            for patch, sent in (Patch(name="a"), {"name": "a"}), (Patch(planId=None), {"planId": None}):
+                client.append("patches", edri.Event("patched", patch))
+                client.put("patch", patch)
+                self.assertEqual(list(client.read("patches"))[-1].data, sent)
+                self.assertEqual(client.get("patch").value, sent)
+                self.assertEqual(client.call(edri.Event("patch", patch)).data, [sent])
+
+    def test_workflow_code_sends_all_fields_as_its_history_has_them(self) -> None:
+        app = edri.App()
+
+        @app.workflow()
+        async def code() -> list[str]:
+            await flow.signal("r", "patch", Patch(name="a"))
+            return names(await flow.receive("patch", Patch))
+
+        with cluster_with_rules(app, CURRENT_RULES) as cluster:
+            self.assertEqual(cluster.result(cluster.client.start(code, id="r")), ["name", "plan"])
 
     def test_models_keep_their_unset_fields_on_their_way_to_a_run(self):
         app = edri.App()

@@ -63,7 +63,7 @@ class Bound:
 
     def __init__(self, function: Callable[..., Any], second: type, by_class: bool) -> None:
         """second is the class of a further parameter without an annotation. by_class: the classes select the types."""
-        found = hints(function, of_events=True)
+        found = hints(function)
         self._function = function
         self._wanted: list[type | None] = []  # None stands for the data
         self._data: Any = Any

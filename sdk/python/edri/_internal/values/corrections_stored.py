@@ -42,6 +42,10 @@ def replays_refusals() -> bool:
     return bool((copy.values_mark or copy.turn.get("marks", {}).get(MARK)) == _REFUSING)
 
 
+def is_workflow_code() -> bool:
+    return hasattr(_get_running_loop(), "values_mark")
+
+
 def is_code_of_older_run() -> bool:
     """Reports whether the caller is workflow code, and its run has older rules."""
     return bool(getattr(_get_running_loop(), "is_older_run", False))

@@ -20,7 +20,7 @@ from .encode_fast import SCALARS, write_simple
 from .exact_json import ExactFloat, Written, from_json, write
 from .from_plain import from_plain
 from .loss_warnings import check_repeated_keys, report, warn_about
-from .pydantic_unset import keeping_unset, with_all_fields
+from .pydantic_unset import keeping_unset, keeps_unset, keeps_unset_by_default, with_all_fields
 from .refusals import Ambiguous, Unsendable
 from .round_trip import LOSES, Lenience, find_change, find_secret, find_uncompared, parts
 from .time_zones import describe_lost_zone, find_lost_zone, has_zone
@@ -47,6 +47,8 @@ def encode_as(value: Any, hint: Any, what: str, *, is_public: bool = False, must
     is_public: any program may read the value, so its JSON form needs no warning.
     must_fit:  if false, a value that the reader will refuse is sent.
     """
+    if keeps_unset() is None and keeps_unset_by_default():  # a workflow's guard slows the second call
+        return keeping_unset(partial(encode_as, is_public=is_public, must_fit=must_fit), value, hint, what)
     is_exact = False
     try:
         if type(value) in SCALARS and (hint is Any or hint is type(value)):
@@ -119,6 +121,8 @@ def _write_checked(value: Any) -> str:
 
 
 def _write_other(value: Any) -> str:
+    if keeps_unset_by_default():
+        return keeping_unset(_write_other, value)
     cls = type(value)
     if hasattr(cls, "__dataclass_fields__") or is_model(cls):
         return write_simple(value, cls) or encode_public(value, cls, cls.__name__)

@@ -68,10 +68,10 @@ def warn_of_partial_update(model: Any, dumped: Any) -> None:
         warn_about("unset-fields", type(model).__name__, _UNSET)
 
 
-def warn_of_reading_unset(function: Any, hints: list[Any], of_events: bool) -> None:
+def warn_of_reading_unset(function: Any, hints: list[Any]) -> None:
     """Warns if a function asks which fields of a model are set, although an unset field may arrive as set."""
     fields = [field for hint in hints if hasattr(hint, "model_validate_json") for field in hint.model_fields.values()]
-    arrives_set = any(not field.is_required() and (of_events or field.default is not None) for field in fields)
+    arrives_set = any(not field.is_required() and field.default is not None for field in fields)
     if arrives_set and mentions(function, ("exclude_unset", "model_fields_set")):
         warn_about("unset-fields", function.__qualname__, _UNSET)
 

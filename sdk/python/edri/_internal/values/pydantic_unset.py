@@ -1,8 +1,7 @@
 """Keeps the unset fields of Pydantic models unset, so that a partial update stays one.
 
-That holds for the inputs of runs, steps, signals, queries and updates, and for results. Events and keys have all fields,
-because their content decides whether a write is a repeat. So does what workflow code signals or requests, because a
-replay compares it.
+A run with older rules writes all fields. Other workflow code omits them only in inputs and results, because a replay
+compares its signals, requests and events with a history that may have all fields.
 """
 
 from __future__ import annotations
@@ -12,6 +11,7 @@ from contextvars import ContextVar
 from typing import Any, TypeVar
 
 from ..warnings.scope import current_scope
+from .corrections_stored import is_workflow_code
 from .set_order import members_of
 
 T = TypeVar("T")
@@ -26,6 +26,11 @@ def keeping_unset(encode: Callable[..., T], *args: Any) -> T:
     if current_scope().is_older_run or _keeps.get() is False:
         return encode(*args)
     return _within(True, encode, *args)
+
+
+def keeps_unset_by_default() -> bool:
+    """Reports whether a value should be encoded with keeping_unset, although its caller has not asked for that."""
+    return _keeps.get() is None and not is_workflow_code() and not current_scope().is_older_run
 
 
 def with_all_fields(encode: Callable[..., T], *args: Any) -> T:

@@ -127,11 +127,8 @@ def is_constrained(hint: Any) -> bool:
     return False
 
 
-def hints(function: Any, *, of_events: bool = False) -> dict[str, Any]:
-    """Returns the annotations of a function's parameters, and of "return". An unknown name gives Any.
-
-    of_events: the function is a handler.
-    """
+def hints(function: Any) -> dict[str, Any]:
+    """Returns the annotations of a function's parameters, and of "return". An unknown name gives Any."""
     validates = hasattr(function, "raw_function")  # pydantic.validate_call wraps it
     function = inspect.unwrap(function)
     while isinstance(function, functools.partial):
@@ -148,7 +145,7 @@ def hints(function: Any, *, of_events: bool = False) -> dict[str, Any]:
             found[name] = Any
             continue
         if name != "return":
-            warn_of_reading_unset(function, _parts(found[name]), of_events)
+            warn_of_reading_unset(function, _parts(found[name]))
         if found[name] is not hint and not validates:
             whole = typing.get_type_hints(single, names, include_extras=True)[name]
             if any(map(is_constrained, _parts(whole))):
