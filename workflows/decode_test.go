@@ -33,7 +33,7 @@ func TestWhatCannotBeDecodedIsSaidInTheSendersWords(t *testing.T) {
 		{of(new(order)), `[]`, "input: is an array, and not an object"},
 		{of(new(map[string]int)), `"x"`, "input: is a text, and not an object"},
 		{of(new(order)), `{"Items":{}}`, "input, field Items: is an object, and not an array"},
-		{of(new(order)), `{"Items":[{"Count":300}]}`, "input, field Items.Count: is the number 300, and not a whole number within its bounds"},
+		{of(new(order)), `{"Items":[{"Count":300}]}`, "input, field Items.0.Count: is the number 300, and not a whole number within its bounds"},
 		{of(new(order)), `{"By":7}`, "input, field By: is a number, and not a text"},
 		{of(new(order)), `{"When":"soon"}`, "input: has a text that is no time of RFC 3339"},
 		{of(new(int)), `{`, "input: is no JSON"},

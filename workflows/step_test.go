@@ -29,7 +29,7 @@ func stepFlow[In, Out any](name string, step workflows.Step[In, Out], in In) wor
 		took := workflows.Now(ctx).Sub(began)
 		var e *workflows.Error
 		if errors.As(err, &e) {
-			return fmt.Sprintf("%s %s after %v", e.Type, e.Details, took), nil
+			return fmt.Sprintf("%s %s after %v", e.Type, string(e.Details), took), nil
 		}
 		return fmt.Sprintf("%v after %v", out, took), err
 	})

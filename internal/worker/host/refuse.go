@@ -93,7 +93,8 @@ func describeMismatch(err error, kind string) string {
 	if !ok {
 		return fmt.Sprintf("%.300s; correct that value in the code", strings.TrimPrefix(err.Error(), "json: "))
 	}
-	field := strings.TrimPrefix(mismatch.Field, kind+".")
+	// The path escapes the keys of a map as a JSON pointer does.
+	field := strings.NewReplacer("~1", "/", "~0", "~").Replace(strings.TrimPrefix(mismatch.Field, kind+"."))
 	return fmt.Sprintf("%.200s has a wrong value (%.60s): pass %s", field, mismatch.Value, describeType(mismatch.Type))
 }
 

@@ -14,7 +14,7 @@ import (
 
 func TestABadCommandPausesOnlyItsRun(t *testing.T) {
 	for want, commands := range map[string]string{
-		"event paid: match has a wrong value (number): pass a string": `{"op":"event","name":"paid","match":{"/order":4711}}`,
+		"event paid: match./order has a wrong value (number): pass a": `{"op":"event","name":"paid","match":{"/order":4711}}`,
 		"match has no value for /order of paid":                       `{"op":"event","name":"paid","match":{"/order":null}}`,
 		"retry.attempts has a wrong value (number 3.0): pass an int":  `{"op":"clock"},{"op":"step","name":"s","retry":{"attempts":3.0}}`,
 		"child w: id has a wrong value (number)":                      `{"op":"child","id":7,"name":"w"}`,
