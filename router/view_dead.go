@@ -1,8 +1,11 @@
 package router
 
 import (
+	"slices"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
 )
 
@@ -40,6 +43,55 @@ func DeadOf(v *core.View, id uint64, after event.Position, limit int) (list []De
 		list = append(list, letter)
 	}
 	return list, false, it.Err()
+}
+
+// Redrivable returns the positions of the dead letters that a redrive can deliver, at most as many as one redrive takes.
+// If wanted is not empty, it selects only from those positions. It also reports whether it has left out a dead letter
+// whose event is deleted, or whose request accepts no response.
+func Redrivable(v *core.View, name string, wanted []uint64, now int64) (positions []uint64, leftOut bool, _ error) {
+	s, found, err := SubscriptionOf(v, name)
+	if !found || err != nil {
+		return nil, false, err
+	}
+	first, last := event.Position(0), s.Cursor
+	wanted = slices.Sorted(slices.Values(wanted))
+	if len(wanted) > 0 {
+		first, last = event.Position(wanted[0]), min(last, event.Position(wanted[len(wanted)-1]))
+	}
+	if first > last {
+		return nil, false, nil
+	}
+	it := v.Scan(rows.Table, rows.EventKey(rows.KindDead, s.ID, first), rows.EventKey(rows.KindDead, s.ID, last+1), false)
+	defer it.Close()
+	for len(positions) < routerop.MaxRedrive && it.Next() {
+		p := rows.PositionOf(it.Key())
+		if _, named := slices.BinarySearch(wanted, uint64(p)); len(wanted) > 0 && !named {
+			continue
+		}
+		deliverable, err := isDeliverable(v, &s, p, now)
+		if err != nil {
+			return nil, false, err
+		}
+		if deliverable {
+			positions = append(positions, uint64(p))
+		} else {
+			leftOut = true
+		}
+	}
+	return positions, leftOut, it.Err()
+}
+
+// isDeliverable reports false if dispatcher.handOut would certainly skip an event.
+func isDeliverable(v *core.View, s *Subscription, p event.Position, now int64) (bool, error) {
+	if _, err := v.Journal().Get(p); err != nil {
+		return false, ignoreCompacted(err)
+	}
+	r, known, err := RequestOf(v, p)
+	if err != nil || r.call != nil && (!known || r.call.IsClosed(now)) {
+		return false, err
+	}
+	mayGetLateResponse := s.Linked && r.State != RequestAnswered && !r.claims.Holder.IsZero()
+	return !known || r.State == RequestOpen && now < r.Deadline || mayGetLateResponse, nil
 }
 
 // DeadCount returns the number of a subscription's dead letters. It stops counting at the given maximum.

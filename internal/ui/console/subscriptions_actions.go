@@ -166,7 +166,8 @@ func changeDeadLetters(v *visit, a url.Values, done string, change func([]event.
 	}
 	count, err := explain.EachThousand(positions, func() (int, error) { return change(positions) })
 	if err == nil && count == 0 && len(positions) > 0 {
-		err = event.Errorf(event.CodeNotFound, "nothing was changed: these events are no longer dead letters, or lie ahead of the subscription after a seek")
+		err = event.Errorf(event.CodeNotFound, "nothing was changed: these events are no longer dead letters, or lie ahead of the subscription after a seek; "+
+			"a redrive also leaves out deleted events and ended requests")
 	}
 	return outcome{Text: fmt.Sprintf("%s %s.", done, plural(count, "dead letter"))}, err
 }

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/lists"
@@ -27,8 +28,38 @@ const (
 func registerDeadLetters(t *rpc.Table) {
 	rpc.Unary(t, rpcnames.SubscriptionsListDeadProcedure, rpc.Decoded(listDead),
 		auth.On(core.Read, core.Subscriptions, (*edriv1.ListDeadRequest).GetSubscription).Unaudited(auth.OnlyReads))
-	rpc.Unary(t, rpcnames.SubscriptionsRedriveProcedure, rpc.OneOp[edriv1.Redrive](ops.Redrive, (*edriv1.OpResult).GetRedriven), auth.ByCommit.Audited("edri.control.redriven"))
+	rpc.Unary(t, rpcnames.SubscriptionsRedriveProcedure, redrive, auth.ByCommit.Audited("edri.control.redriven"))
 	rpc.Unary(t, rpcnames.SubscriptionsDismissProcedure, rpc.OneOp[edriv1.Dismiss](ops.Dismiss, (*edriv1.OpResult).GetDismissed), auth.ByCommit.Audited("edri.control.dismissed"))
+}
+
+// redrive leaves out the dead letters that cannot be delivered any more, so that they stay listed and are not counted.
+// Apply cannot do that, because it does not read the journal.
+func redrive(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.Redrive]) (*edriv1.Redriven, error) {
+	execute := rpc.OneOp[edriv1.Redrive](ops.Redrive, (*edriv1.OpResult).GetRedriven)
+	request, err := f.Message()
+	if err != nil || len(request.Positions) > maxDead || !auth.CallerOf(ctx).May(core.Control, core.Subscriptions, request.Subscription) {
+		return execute(ctx, s, f) // it refuses the request
+	}
+	if err := s.Await(ctx, backend.Freshness{Linearizable: true}); err != nil {
+		return nil, err
+	}
+	v := s.Config.Node.View()
+	positions, leftOut, err := router.Redrivable(v, request.Subscription, request.Positions, s.Config.Node.Now())
+	v.Close()
+	switch {
+	case err != nil:
+		return nil, err
+	case !leftOut:
+		return execute(ctx, s, f)
+	case len(positions) == 0: // without positions, the operation would take all dead letters
+		return &edriv1.Redriven{}, nil
+	}
+	body, err := proto.Marshal(&edriv1.Redrive{Subscription: request.Subscription, Positions: positions})
+	if err != nil {
+		return nil, err
+	}
+	result, err := s.ExecuteOp(ctx, ops.Redrive, body)
+	return result.GetRedriven(), err
 }
 
 func listDead(ctx context.Context, s *backend.Service, request *edriv1.ListDeadRequest) (*edriv1.ListDeadResponse, error) {

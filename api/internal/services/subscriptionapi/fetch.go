@@ -51,8 +51,12 @@ func fetch(ctx context.Context, s *backend.Service, r *edriv1.FetchRequest) (*fe
 	}
 	ctx, cancel := s.UntilStop(ctx)
 	defer cancel()
-	fetch := router.Fetch{Subscription: r.Subscription, Version: r.Version, Limit: limit, Wait: wait, Encode: appendDelivery}
-	deliveries, err := ofSubscription(ctx, s, func() ([]byte, error) { return s.Config.Router.Fetch(ctx, fetch) })
+	fetch := router.Fetch{Subscription: r.Subscription, Version: r.Version, Limit: limit, Encode: appendDelivery}
+	deadline := time.Now().Add(wait)
+	deliveries, err := ofSubscription(ctx, s, func() ([]byte, error) {
+		fetch.Wait = max(time.Until(deadline), 0) // a second call gets only the rest of the wait
+		return s.Config.Router.Fetch(ctx, fetch)
+	})
 	if err != nil {
 		return nil, s.WhyEnded(err)
 	}

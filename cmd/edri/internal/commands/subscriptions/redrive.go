@@ -3,6 +3,7 @@ package subscriptions
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -23,9 +24,11 @@ count of each event restarts at zero. Redriven events are delivered without rega
 their ordering keys. But if the subscription has --on-dead hold, each redriven event is
 delivered before the other events with its ordering key.
 
-The exit code is 3 if a position is not a dead letter, or if a seek has moved the
-subscription back to before that position. The dead letters at the other positions are
-still redriven.`,
+A dead letter is left out if its event is deleted, or if it is a request that accepts no
+response any more. It stays listed until you dismiss it.
+
+The exit code is 3 if a position is left out, is not a dead letter, or lies ahead of the
+subscription after a seek. The dead letters at the other positions are still redriven.`,
 		Example: `  edri subscriptions redrive orders 17 23
   edri subscriptions redrive orders --all`,
 		Args: cobra.MinimumNArgs(1),
@@ -42,7 +45,11 @@ still redriven.`,
 				if err != nil {
 					return err
 				}
-				return errors.Join(writeRedriven(a, count), notDead(args[0], positions, count))
+				missing := notDead(args[0], positions, count)
+				if missing != nil {
+					missing = fmt.Errorf("%w; a redrive also leaves out deleted events and ended requests, so dismiss those", missing)
+				}
+				return errors.Join(writeRedriven(a, count), missing)
 			})
 		}),
 	}
