@@ -2,6 +2,7 @@ package api
 
 import (
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
@@ -96,6 +97,39 @@ func TestAReverseReadIsWarnedWhenItReachesPurgedEvents(t *testing.T) {
 		response, _ := f.do("GET", "/v1/events?stream=s&reverse=true", map[string]string{"Accept": media}, "")
 		if response.Header.Get("Edri-Warning")+response.Trailer.Get("Edri-Warning") == "" {
 			t.Errorf("%s: got %s without a warning", media, response.Status)
+		}
+	}
+}
+
+func TestAReadWithBoundsIsWarnedOfPurgedEvents(t *testing.T) {
+	t.Parallel()
+	f := serve(t, Config{})
+	f.fill(100)
+	if err := f.client.PurgeStream(testContext(t), "s", 61); err != nil {
+		t.Fatal(err)
+	}
+	early := time.Unix(1, 0)
+	for _, test := range []struct {
+		query    client.Query
+		warnings int
+	}{
+		{client.Query{StreamPrefix: "s", Since: early}, 1},
+		{client.Query{Type: "test.event", Since: early}, 1},
+		{client.Query{Type: "test.event", Since: early, Reverse: true}, 1},
+		{client.Query{Type: "test.event", From: 50, Reverse: true}, 1},
+		{client.Query{Stream: "s", To: 80, Reverse: true}, 1},
+		{client.Query{Stream: "s", To: 80, Reverse: true, Limit: 5}, 0},
+		{client.Query{StreamPrefix: "s", From: 61, Reverse: true}, 0},
+		{client.Query{StreamPrefix: "other", Since: early}, 0},
+		{client.Query{StreamPrefix: "s"}, 0},
+	} {
+		r := f.client.OpenRead(testContext(t), test.query)
+		warnings := 0
+		r.OnWarning(func(string) { warnings++ })
+		for r.Next() {
+		}
+		if r.Err() != nil || warnings != test.warnings {
+			t.Errorf("%+v: got %d warnings and %v", test, warnings, r.Err())
 		}
 	}
 }

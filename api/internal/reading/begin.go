@@ -62,9 +62,7 @@ func BeginScan(ctx context.Context, s *backend.Service, reader auth.Caller, requ
 	begun, err := NewScan(s.Config.Node, request, tail)
 	if err == nil {
 		begun.Reader = reader
-	}
-	if err == nil && (request.Cursor != "" || request.From != 0) {
-		err = begun.warnOfGaps()
+		err = begun.warnAtStart(request.Cursor != "" || request.From != 0)
 	}
 	if err == nil && quiet {
 		begun.Warning = ""

@@ -35,8 +35,8 @@ func readWarning(v *core.View, q log.Query) (string, error) {
 	return fmt.Sprintf("events are missing: retention or a purge has deleted the stream's events before revision %d", first), nil
 }
 
-// WarnAtEnd warns a reverse read that has run out of events if its stream's first events are deleted. Send the warning
-// after the events, because a reader that stops earlier lacks nothing.
+// WarnAtEnd warns a reverse read that has run out of events, as a forward read with its bounds is warned. Send the
+// warning after the events, because a reader that stops earlier lacks nothing.
 func (s *Scan) WarnAtEnd() error {
 	if !s.warnsAtEnd || !s.Over() || s.left == 0 {
 		return nil
@@ -44,31 +44,60 @@ func (s *Scan) WarnAtEnd() error {
 	s.warnsAtEnd = false
 	v := s.node.View()
 	defer v.Close()
+	if s.Query.From != 0 {
+		return s.warnFrom(v, s.Query.From)
+	}
 	warning, err := readWarning(v, s.Query)
 	if err != nil {
 		return apierror.TryAgainIfCompacted(err)
 	}
 	s.Warning = cmp.Or(s.Warning, warning)
-	return nil
+	return s.warnOfStreamsSince(v)
 }
 
-// warnOfGaps warns a read that continues at a cursor or a position if a purge or a rule may have deleted some of
-// its next events.
-func (s *Scan) warnOfGaps() error {
+// warnAtStart warns a forward read if a purge or a rule may have deleted events after its lower bound. continues is
+// true if that bound is a cursor or a position.
+func (s *Scan) warnAtStart(continues bool) error {
 	v := s.node.View()
 	defer v.Close()
-	if s.Query.Reverse || s.Over() || s.Lo > v.Journal().Last() {
+	switch {
+	case s.Query.Reverse:
+		return nil
+	case !continues:
+		return s.warnOfStreamsSince(v)
+	case s.Over():
+		return nil
+	}
+	return s.warnFrom(v, s.Lo)
+}
+
+// warnFrom warns if a purge or a rule may have deleted some of the read's events from a position on.
+func (s *Scan) warnFrom(v *core.View, from event.Position) error {
+	if from > v.Journal().Last() {
 		return nil
 	}
 	ignore, err := s.unconcerned(v)
 	if err != nil {
 		return err
 	}
-	deleted := v.Journal().Deleted(s.Query, ignore)
-	if deleted >= s.Lo {
-		s.Warning = mayBeMissing("position "+s.Lo.String(), deleted)
+	if deleted := v.Journal().Deleted(s.Query, ignore); deleted >= from {
+		s.Warning = mayBeMissing("position "+from.String(), deleted)
 	}
 	return nil
+}
+
+// warnOfStreamsSince warns a read of several streams if a purge or a rule may have deleted some of its events since
+// its time. Unlike readWarning, it needs the reader's rights.
+func (s *Scan) warnOfStreamsSince(v *core.View) error {
+	if s.Query.Stream != "" || s.Query.Since == 0 || s.Warning != "" {
+		return nil
+	}
+	ignore, err := s.unconcerned(v)
+	if err != nil {
+		return err
+	}
+	s.Warning, err = warnSince(v.Journal(), s.Query.Since, v.Journal().Deleted(s.Query, ignore))
+	return apierror.TryAgainIfCompacted(err)
 }
 
 // warnOfNewGaps warns if a purge or a rule since the last batch may have deleted events that the read has yet to reach.

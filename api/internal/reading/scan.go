@@ -54,7 +54,7 @@ type Scan struct {
 	Wakes wake.Filter
 	// Warning says which events are missing, until the reader is told. See missing_events.go.
 	Warning string
-	// warnsAtEnd is true until a reverse read of a whole stream has called WarnAtEnd at its end.
+	// warnsAtEnd is true until a reverse read has called WarnAtEnd at its end.
 	warnsAtEnd bool
 	// deletions are those of the last batch.
 	deletions log.Deletions
@@ -99,7 +99,7 @@ func NewScan(node backend.Node, r *edriv1.ReadRequest, tail bool) (*Scan, error)
 	s.Looked = max(s.Lo, 1) - 1
 	if q.Reverse {
 		s.Looked = s.hi + 1
-		s.warnsAtEnd = q.Stream != "" && q.From == 0 && q.To == 0 && q.Until == 0
+		s.warnsAtEnd = q.From == 0 || q.To == 0 || q.From < q.To // a read of one position shows whether its event is there
 	}
 	if r.Cursor != "" {
 		if err := s.resume(r.Cursor); err != nil {
