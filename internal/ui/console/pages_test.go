@@ -58,7 +58,7 @@ func TestEachFilterSelectsItsEvents(t *testing.T) {
 		}
 	}
 	h.expect(h.get("events?until=1h"), http.StatusOK, "No event matches")
-	h.expect(h.get("events?until=9999-01-01&since=0001-01-01"), http.StatusOK, "order.placed")
+	h.expect(h.get("events?until=9999-01-01T00:00&since=0001-01-01"), http.StatusOK, "order.placed")
 	h.expect(h.get("events?since=soon"), http.StatusOK, "invalid", "Correct it")
 	h.expect(h.get("download/events?since=soon"), http.StatusBadRequest)
 }

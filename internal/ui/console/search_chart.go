@@ -159,7 +159,7 @@ func (n narrowing) toGroup(value groupValue) string {
 	case n.tally.path == nil:
 		return n.with(n.tally.groupBy, value.text)
 	}
-	return n.where(n.tally.groupBy + " = " + value.text)
+	return n.where(n.tally.condition(value.text))
 }
 
 // where adds a condition. It returns "" if the result is no filter.

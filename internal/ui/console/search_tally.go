@@ -162,7 +162,8 @@ func (s *series) merge(narrow, wide barWidth) {
 	s.bars = merged
 }
 
-// valuesOf returns the values that an event is grouped by. Values that a filter finds equal have one text.
+// valuesOf returns the values that an event is grouped by. Values that a filter finds equal have one text, and so
+// have all spellings of a time.
 func (t *tally) valuesOf(e *event.Recorded) []string {
 	switch {
 	case t.groupBy == "type":
@@ -175,7 +176,11 @@ func (t *tally) valuesOf(e *event.Recorded) []string {
 	return rowsOf(t.path.Values(e.Data), func(raw []byte) string {
 		switch raw[0] {
 		case '"':
-			return explain.FilterText(string(filter.Unquote(raw)))
+			text := string(filter.Unquote(raw))
+			if at, isTime := timeOfDay(text); isTime {
+				text = at.UTC().Format(time.RFC3339Nano)
+			}
+			return explain.FilterText(text)
 		case '{', '[':
 			return filter.CanonicalJSON(withSortedKeys(raw))
 		case 't', 'f', 'n':
@@ -183,6 +188,23 @@ func (t *tally) valuesOf(e *event.Recorded) []string {
 		}
 		return filter.CanonicalNumber(raw)
 	})
+}
+
+// condition returns the filter that selects the group of a path's value. Only the ordering operators compare times.
+func (t *tally) condition(value string) string {
+	if _, isTime := timeOfDay(strings.Trim(value, `"`)); isTime {
+		return t.groupBy + " >= " + value + " and " + t.groupBy + " <= " + value
+	}
+	return t.groupBy + " = " + value
+}
+
+// timeOfDay reads a date with a time of day. Without an offset it is in UTC, as in a filter.
+func timeOfDay(text string) (time.Time, bool) {
+	if len(text) <= len(time.DateOnly) || text[4] != '-' { // most strings are no times, and parsing is slow
+		return time.Time{}, false
+	}
+	at, err := event.ParseTime(text)
+	return at, err == nil
 }
 
 // withSortedKeys sorts the keys of all objects in a JSON value. A value that it cannot decode is returned as it is.

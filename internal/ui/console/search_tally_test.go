@@ -110,3 +110,21 @@ func TestTheOrderOfKeysDoesNotSplitAGroup(t *testing.T) {
 		t.Errorf("got %d hits and %d groups, want 2 of each", hits, len(counts.groups))
 	}
 }
+
+func TestTheSpellingOfATimeDoesNotSplitAGroup(t *testing.T) {
+	t.Parallel()
+	counts, err := newTally(false, "data.at")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, at := range []string{"2026-01-05T12:00:00Z", "2026-01-05T14:00:00.000+02:00", "2026-01-05 12:00", "2026-01-05"} {
+		counts.add(&event.Recorded{Position: event.Position(i + 1), Event: event.Event{Data: []byte(`{"at":"` + at + `"}`)}})
+	}
+	const noon = `"2026-01-05T12:00:00Z"`
+	if hits := counts.group(noon).hits; hits != 3 || counts.group(`"2026-01-05"`).hits != 1 {
+		t.Errorf("got %d hits and %d groups, want 3 and 2", hits, len(counts.groups))
+	}
+	if got, want := counts.condition(noon), "data.at >= "+noon+" and data.at <= "+noon; got != want {
+		t.Errorf("got the condition %s, want %s", got, want)
+	}
+}
