@@ -123,6 +123,26 @@ func TestAProgramThatFetchesWantsItsFilterForAnHour(t *testing.T) {
 	s.wantAlarm("skips 1 event ")
 }
 
+func TestAProgramThatIsBetweenTwoFetchesStillWantsItsFilter(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	fetch := func() *Member {
+		m, err := s.router.beginFetch(Fetch{Subscription: "s", Limit: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return m
+	}
+	if _, err := fetch().endFetch(nil); err != nil {
+		t.Fatal(err)
+	}
+	s.start(of("paid"))
+	s.append("refunded")
+	s.wantAlarm("")
+	fetch()
+	s.wantAlarm("skips 1 event ")
+}
+
 func TestEachKindOfFilterTellsHowManyWaitingEventsItDrops(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -87,6 +87,9 @@ func (q *queue) programsBefore(c *filterChange, earlier []*filterChange) (progra
 			programs = append(programs, a.program)
 		}
 	}
+	if q.fetchedUntil != 0 { // a client is between two polls
+		programs = append(programs, fetchers)
+	}
 	slices.Sort(programs)
 	programs = slices.Compact(programs)
 	return programs[:min(len(programs), maxPrograms)], connected
