@@ -83,8 +83,12 @@ func Redrivable(v *core.View, name string, wanted []uint64, now int64) (position
 
 // isDeliverable reports false if dispatcher.handOut would certainly skip an event.
 func isDeliverable(v *core.View, s *Subscription, p event.Position, now int64) (bool, error) {
-	if _, err := v.Journal().Get(p); err != nil {
-		return false, ignoreCompacted(err)
+	_, err := v.Journal().Get(p)
+	if event.CodeOf(err) == event.CodeCompacted {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
 	}
 	r, known, err := RequestOf(v, p)
 	if err != nil || r.call != nil && (!known || r.call.IsClosed(now)) {
