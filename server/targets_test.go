@@ -137,7 +137,7 @@ func TestAPushActsWithTheCurrentRightsOfItsMaker(t *testing.T) {
 	g.bind("bob", access.Worker, "pusher")
 	denied("bob", ofType("bills", "x", event.Target{Push: r.URL + "/bob", Secret: "bills.key"}), "[use]")
 	g.bind("eve", access.Worker)
-	denied("eve", event.Subscription{Name: "bills"}, "[push]")
+	denied("eve", event.Subscription{Name: "bills", Version: 1}, "[push]")
 
 	g.emit("order.placed", "1")
 	g.awaitAlarm(filepath.Join(g.cfg.DataDir, "secrets", "bills.key"))

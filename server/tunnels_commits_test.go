@@ -96,8 +96,10 @@ func aReaderMayReplyBeforeEachCommit(u tunneler) {
 		}
 		return err
 	}), keptTunnel)
-	u.ok(errors.Join(c.Send("a"), c.Send("b"), c.CloseSend()))
-	u.receives(c, "read", "read")
+	u.ok(c.Send("a"))
+	_, err := c.Next() // otherwise one read could get both messages
+	u.ok(errors.Join(err, c.Send("b"), c.CloseSend()))
+	u.receives(c, "read")
 }
 
 func effectsThatWouldBeLostAreRefused(u tunneler) {

@@ -239,7 +239,7 @@ var layers = map[string]string{
 	"cmd/internal/clitest":      "integration/reference",
 	"internal/node/machinetest": "FORMATS PROTO core",
 	"core/coretest":             "event core",
-	"managers/managerstest":     "BASE managers",
+	"managers/managerstest":     "BASE managers internal/format/effecterr",
 	"workflows/workflowstest":   "MACHINES PROTO internal/node/machines client managers workflows workflows/wire workflows/internal/hooks",
 	"workflows/internal/...":    "event workflows workflows/engine workflows/internal/hooks workflows/internal/unfinished",
 	"client/clienttest":         "SDK managers/managerstest workflows/workflowstest",

@@ -144,7 +144,9 @@ type Command struct {
 	WaitMs      Ms    `json:"waitMs"`
 	HeartbeatMs Ms    `json:"heartbeatMs"`
 	Retry       Retry `json:"retry"`
-	RecordInput bool  `json:"recordInput"`
+	// NamedRetry is the part of Retry that the call has named, if the call has inherited a limit of attempts.
+	NamedRetry  *Retry `json:"namedRetry"`
+	RecordInput bool   `json:"recordInput"`
 
 	Digest *Digest `json:"digest"`
 

@@ -8,7 +8,6 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
 )
@@ -42,8 +41,7 @@ func (c *conn) refuse(line []byte, why error) (answers bool, err error) {
 	case "result": // the function has run, and may have had effects
 		return c.result(&foreign.Result{ID: id, Error: failure, Pause: true}, len(failure.Message)), nil
 	case "beat":
-		c.beat(&beat{ID: id})
-		warnings.Reporter{Logger: c.logger()}.Warn(warnings.HeartbeatDetailsLost, "details of a heartbeat are not recorded", "error", failure.Message)
+		c.refuseBeat(id, failure.Type, failure.Message)
 		return false, nil
 	case "ack", "nak", "park", "skip", "frame", "end", "commit":
 		retry := kind == "nak" // otherwise a retry would repeat the work and the refusal
@@ -95,7 +93,8 @@ func describeMismatch(err error, kind string) string {
 	if !ok {
 		return fmt.Sprintf("%.300s; correct that value in the code", strings.TrimPrefix(err.Error(), "json: "))
 	}
-	field := strings.TrimPrefix(mismatch.Field, kind+".")
+	// The path escapes the keys of a map as a JSON pointer does.
+	field := strings.NewReplacer("~1", "/", "~0", "~").Replace(strings.TrimPrefix(mismatch.Field, kind+"."))
 	return fmt.Sprintf("%.200s has a wrong value (%.60s): pass %s", field, mismatch.Value, describeType(mismatch.Type))
 }
 

@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
-import { asInteger, asText, checked, integer, ms, optional } from "./checks/rules.js";
-import { toJSON } from "./values/exact-json.js";
+import { checked, integer, ms, optional } from "./checks/rules.js";
+import { problemText } from "./checks/problem-text.js";
 
 // Errors may be each other's causes.
 const maxCauses = 10;
@@ -48,17 +48,6 @@ export class Problem extends Error {
     this.detail = problemText(detail);
     this.type = problemText(type) || "about:blank";
   }
-}
-
-/** Returns the Problem that another program has sent, whose fields may have any type. */
-export function decodeProblem(fields: unknown): Problem {
-  const { status, title, detail, type } = (fields ?? {}) as Problem;
-  return new Problem(asInteger(status) ?? 0, title, detail, type);
-}
-
-/** Readers in other languages decode only strings, so a list of a schema's issues travels as its JSON. */
-function problemText(value: unknown): string {
-  return value instanceof Error ? value.message : (asText(value ?? "") ?? toJSON(value));
 }
 
 /** A run ended without a result. */

@@ -228,7 +228,7 @@ test("a call keeps the step's options that it does not name, and null removes on
   const own = { op: "step", name: "wire", retry, timeoutMs: 5, waitMs: 7, queue: { name: "bank" }, key: "k" };
   for (const [options, changes] of [
     [{ retry: undefined, timeout: undefined, queueTimeout: undefined }, {}],
-    [{ retry: { initial: 9, attempts: undefined } }, { retry: { ...retry, initialMs: 9 } }],
+    [{ retry: { initial: 9, attempts: undefined } }, { retry: { ...retry, initialMs: 9 }, namedRetry: { initialMs: 9 } }],
     [{ retry: { attempts: null } }, { retry: { nonRetryable: ["Declined"] } }],
     [{ retry: null, timeout: null }, { retry: undefined, timeoutMs: undefined }],
     [{ slotTimeout: null }, { waitMs: undefined }],

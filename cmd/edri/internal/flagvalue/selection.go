@@ -5,7 +5,6 @@ import (
 	"errors"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -100,15 +99,11 @@ func checkFlag(flags *pflag.FlagSet, f *pflag.Flag) error {
 
 // Refused is the usage error of a flag that pflag refused, in words for people.
 func Refused(cmd *cobra.Command, err error) error {
-	var value *pflag.InvalidValueError
-	var number *strconv.NumError
-	if errors.As(err, &value) && errors.As(err, &number) {
-		advice := ""
+	if value, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		name, text := value.GetFlag().Name, value.GetValue()
 		if _, err := event.ParseTime(text); err == nil && (name == "from" || name == "to") {
-			advice = "; for times, use --since and --until"
+			return cli.Usagef("--%s %q: is not a position; for times, use --since and --until", name, text)
 		}
-		return cli.Usagef("--%s %q: is not a whole number, or is out of range%s", name, text, advice)
 	}
 	return &cli.UsageError{Err: cli.FlagError(cmd, err)}
 }

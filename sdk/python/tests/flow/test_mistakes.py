@@ -85,6 +85,8 @@ class Mistakes(unittest.TestCase):
         self.assertEqual(retry(edri.RetryPolicy(initial=20)), [5, 20_000, 60_000, ["Declined"]])
         self.assertEqual(retry(edri.RetryPolicy(None, non_retryable=())), [None, 1000, 60_000, []])
         self.assertEqual(retry(replace(edri.RetryPolicy(max=None), initial=2)), [5, 2000, None, ["Declined"]])
+        self.assertNotIn("attempts", pay.with_(retry=edri.RetryPolicy(initial=20))._options["namedRetry"])
+        self.assertNotIn("namedRetry", pay.with_(retry=edri.RetryPolicy(attempts=2))._options)
         self.assertEqual(pay.with_(timeout=None, retry=None, heartbeat=1)._options, {"priority": 1, "heartbeatMs": 1000})
 
     def test_a_call_must_say_whether_its_step_still_runs_at_most_once(self):

@@ -1,5 +1,6 @@
 import { checkOps, parse, type Schema } from "../operations/event-types.js";
-import { decodeProblem, OutcomeUnknown } from "../errors.js";
+import { OutcomeUnknown } from "../errors.js";
+import { decodeProblem } from "../operations/problems.js";
 import { requesting } from "../connection/traces.js";
 import { type Transport, Tries } from "../transport.js";
 import type { CallOptions, NewEvent, Recorded } from "../types.js";

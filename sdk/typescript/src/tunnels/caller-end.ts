@@ -5,7 +5,8 @@
 
 import { randomBytes } from "node:crypto";
 import { check, type Messages, parse } from "../operations/event-types.js";
-import { decodeProblem, EdriError, hasCode } from "../errors.js";
+import { EdriError, hasCode } from "../errors.js";
+import { decodeProblem } from "../operations/problems.js";
 import { uniqueId } from "../runtime/guards.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import { streamPackets } from "./packets.js";

@@ -33,7 +33,7 @@ import { checkStored, takesAsIs } from "../values/round-trip.js";
 import { Waits } from "./waits.js";
 import type { Message } from "../wire.js";
 import { encodeOptions, encodeRetry, type Step, type StepOverrides } from "./definitions.js";
-import { overridden } from "./step-overrides.js";
+import { namedPolicy, overridden } from "./step-overrides.js";
 
 /** Reports whether a function cannot read any argument. Its length alone does not tell, because of rest parameters. */
 function takesNothing(code: object): boolean {
@@ -95,7 +95,8 @@ export class Calls implements Record<keyof Context, unknown> {
     this.#copy.mustArrive(value, `input of step ${name}`);
     const all = overridden(step, options, this.#copy.judge);
     if (options.queue && !this.#copy.turn.replay) this.#copy.host.queues.add(options.queue);
-    const command = { op: "step", name, value, ...(Object.keys(all).length > 0 && encodeOptions(all)) };
+    const named = namedPolicy(all, options);
+    const command = { op: "step", name, value, ...(Object.keys(all).length > 0 && encodeOptions(all)), ...(named && { namedRetry: encodeRetry(named) }) };
     return this.#waits.operation(command, options, undefined, own.throws);
   }
 

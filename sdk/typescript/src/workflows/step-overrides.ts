@@ -20,6 +20,12 @@ export function overridden({ name, options: own }: Step, given: StepOverrides, j
   return { ...all, retry: retry ? changed(own.retry ?? {}, retry) : undefined };
 }
 
+/** Returns a call's own policy if it has inherited a limit. The host needs it to replay the calls of 0.7.0. */
+export function namedPolicy({ retry: merged }: StepOptions, { retry }: StepOverrides): RetryPolicy | undefined {
+  const named = retry ? changed<RetryPolicy>({}, retry) : undefined;
+  return named && (named.attempts !== merged?.attempts || named.pause !== merged?.pause) ? named : undefined;
+}
+
 function changed<T extends object>(own: T, given: Removable<T>): T {
   const entries = Object.entries({ ...own, ...withoutUndefined(given) });
   return Object.fromEntries(entries.filter(([, value]) => value !== null && value !== undefined)) as T;

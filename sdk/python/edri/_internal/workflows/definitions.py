@@ -294,6 +294,7 @@ class Step(_Generic[P, Out]):
         options.update(present(recordInput=_given(record_input)))
         if retry is not _KEPT:
             options["retry"] = self._changed_retry(retry)
+            options["namedRetry"] = _named_policy(options["retry"], encode_retry(retry))
         step = copy.copy(self)
         step._set_options(present(**options))
         return step
@@ -374,6 +375,11 @@ class Step(_Generic[P, Out]):
         bound = code.signature.bind_partial()
         bound.arguments.update(decoded)
         return code.call(*bound.args, **bound.kwargs)
+
+
+def _named_policy(merged: Message | None, named: Message | None) -> Message | None:
+    """Returns a call's own policy if it has inherited a limit. The host needs it to replay the calls of 0.7.0."""
+    return named if merged and named and any(merged.get(name) != named.get(name) for name in ("attempts", "pause")) else None
 
 
 class Workflow(Generic[In, Out]):
