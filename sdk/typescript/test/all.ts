@@ -5,7 +5,7 @@ import "./order.js";
 import "./gather.js";
 import "./rotation.js";
 import "./consume.js";
-import "./final-refusals.js";
+import "./no-result.js";
 import "./distance.js";
 import "./values.js";
 import "./waits.js";

@@ -63,9 +63,3 @@ test("requests get answers and problems", async (t) => {
   await rejects(t.client.call(t.event(-1)), new Problem(422, "negative", "use 0 or more"));
   await rejects((await t.faulty("Call", "lose,deny")).call(t.event(1)), OutcomeUnknown);
 });
-
-test("nobody answers", async ({ client, name }) => {
-  await rejects(client.call({ type: name }), { code: "no_responder" });
-  await client.subscribe(name, { types: [name] });
-  await rejects(client.call({ type: name }, { timeoutMs: 10 }), { name: "TimeoutError" });
-});

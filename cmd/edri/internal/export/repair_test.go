@@ -35,7 +35,7 @@ func variedEvent(i int) *event.Recorded {
 	return e
 }
 
-// variedFile returns a file of three row groups. If old is set, the file is as release a431d614 wrote it.
+// variedFile returns a file of three row groups. If old is set, the file has a page index, like those of release a431d614.
 func variedFile(events int, old bool) []byte {
 	s := must(newSpool())
 	defer s.local.Close()
@@ -64,10 +64,11 @@ func (l lake) repair() (reported []string, err error) {
 	return reported, err
 }
 
-// misleading returns the columns of a variedFile whose statistics or page index would hide a value.
-func misleading(content []byte) map[string]bool {
+// misleading returns the columns of a variedFile whose statistics or page index would hide a value of the events
+// from first on.
+func misleading(content []byte, first int) map[string]bool {
 	file := must(parquet.OpenFile(bytes.NewReader(content), int64(len(content))))
-	wrong, at := map[string]bool{}, 0
+	wrong, at := map[string]bool{}, first
 	for g, group := range file.RowGroups() {
 		var rows []parquet.Row
 		for range group.NumRows() {
@@ -100,11 +101,12 @@ func misleading(content []byte) map[string]bool {
 
 func TestNoStatisticOrIndexHidesAValue(t *testing.T) {
 	t.Parallel()
-	if got := misleading(variedFile(3000, false)); len(got) > 0 {
+	file := variedFile(3000, false)
+	if got := misleading(file, 0); len(got) > 0 {
 		t.Errorf("these columns mislead: %v", got)
 	}
-	if got, want := misleading(variedFile(3000, true)), (map[string]bool{"extensions": true, "data": true, "bytes": true}); !reflect.DeepEqual(got, want) {
-		t.Errorf("in an old file, %v mislead, want %v", got, want)
+	if got := misleading(file, 1); !got["position"] {
+		t.Errorf("for other events, only %v mislead, want the position too", got)
 	}
 }
 

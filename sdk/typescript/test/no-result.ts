@@ -1,5 +1,5 @@
-// A refusal that a retry could outlast is final.
-import { deepEqual, match } from "node:assert/strict";
+// Deliveries and requests that end without a result.
+import { deepEqual, match, rejects } from "node:assert/strict";
 import { test } from "./harness.js";
 
 test("an effect with a used id is not retried", async (t) => {
@@ -13,4 +13,10 @@ test("an effect with a used id is not retried", async (t) => {
   await t.client.append(t.name, t.event(1));
   match(JSON.stringify((await t.first("dead/" + t.name)).data), /id_conflict/);
   deepEqual(attempts, 1);
+});
+
+test("nobody answers", async ({ client, name }) => {
+  await rejects(client.call({ type: name }), { code: "no_responder" });
+  await client.subscribe(name, { types: [name] });
+  await rejects(client.call({ type: name }, { timeoutMs: 10 }), { name: "TimeoutError" });
 });
