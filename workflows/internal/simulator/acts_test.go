@@ -33,6 +33,8 @@ const (
 	retryAll    verb = "retry all"
 	reset       verb = "reset"
 	complete    verb = "complete a step"
+	failByHand  verb = "fail a step by hand"
+	sameWork    verb = "answer same work"
 	dismiss     verb = "dismiss"
 	dismissAll  verb = "dismiss all"
 )
@@ -43,7 +45,7 @@ var verbs = map[verb]func(*world, act) error{
 	loseAdvance: (*world).loseAdvance, deploy: (*world).deploy, restore: (*world).restore, retry: (*world).retry,
 	retryAll: (*world).repairAll, reset: (*world).reset, complete: (*world).complete, dismiss: (*world).dismiss,
 	dismissAll: (*world).repairAll, feed: (*world).feed, approach: (*world).approach, release: (*world).release,
-	mend: (*world).mend,
+	mend: (*world).mend, failByHand: (*world).complete, sameWork: (*world).answerSameWork,
 }
 
 var errNoTarget = errors.New("the act has no target")

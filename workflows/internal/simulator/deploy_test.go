@@ -11,6 +11,9 @@ import (
 // recordedWithin is how long a step may run before its history has its id.
 const recordedWithin = time.Second
 
+// renamedStep is the name that the fix renameStep gives.
+const renamedStep = "renamed"
+
 // fix is what a developer does about a step that does not finish.
 type fix string
 
@@ -31,7 +34,7 @@ type change struct {
 func (c change) apply(ctx workflows.Context, p *part, name string, input int) (string, int) {
 	switch {
 	case c == change{renameStep, p}:
-		return "renamed", input
+		return renamedStep, input
 	case c == change{insertStep, p}:
 		_, _ = workflows.NewStep("inserted", func(context.Context, int) (int, error) { return 0, nil }).Do(ctx, -1)
 	case c.fix == changeInputs && c.step.kind == p.kind:
@@ -61,9 +64,11 @@ func (w *world) deploy(a act) error {
 	if !w.isStrict() && e == skipStep && !slices.ContainsFunc(own, r.hasResult) {
 		w.excuse("a deploy that looks like a changed input", []*part{open.work}, sharedID)
 	}
-	if w.isStrict() {
+	switch {
+	case w.unasked:
+	case w.isStrict():
 		w.excuseFirstSecond()
-	} else {
+	default:
 		w.excuseYoungCalls()
 	}
 	w.stopWorker()

@@ -54,6 +54,9 @@
 //   - A person or an explicit close policy has terminated the run.
 //   - The run is listed, and its grace period has run out.
 //
+// Some scenarios accept no risk in any repair, and have no restore. There the bank may repeat only a call that a reset
+// has listed as getting a new key, and only once for each mention. No warning and no deploy excuses anything.
+//
 // Other scenarios have wider excuses:
 //
 //   - If edri lists unfinished work for a run, that kind of work is excused in that run.

@@ -27,6 +27,7 @@ type scenario struct {
 	acts      []act
 	retention time.Duration
 	rules     version
+	unasked   bool // no repair accepts a risk, so neither a warning nor a deploy excuses anything
 }
 
 // isStrict reports whether only the limits of rules 7 excuse a deploy or an ending.

@@ -113,7 +113,7 @@ func (w *world) excuseEnding(r *run) {
 		// The cluster cannot list a deferred step.
 		w.excuse("a termination", where(undone, func(p *part) bool { return w.isShown(r) || p.is(lock) }), refundOwed)
 	}
-	if r.is(workflows.Terminated, workflows.TimedOut) && r.isInFirstSecond() {
+	if !w.unasked && r.is(workflows.Terminated, workflows.TimedOut) && r.isInFirstSecond() {
 		w.excuse("a run's first second", undone, refundOwed)
 	}
 	if r.hasLostWorkers() {

@@ -92,6 +92,8 @@ type part struct {
 	onCancel reaction
 	pauses   bool // the step pauses its run after the last attempt
 
+	hasOwnName bool // the step is named by its label, and not by its kind
+
 	size int // of a batch
 
 	edit    edit // what the release changes
@@ -186,7 +188,7 @@ func (p *part) String() string {
 	text := p.label + field("id", p.runID) + field("reuse", p.reuse) + field("input", p.input) + field("takes", p.takes) +
 		field("outage", p.fault) + field("onCancel", p.onCancel) + field("pauses", p.pauses) +
 		field("onClose", p.onClose) + field("adopts", p.adopts) + field("limit", p.limit) + field("size", p.size) +
-		field("edit", p.edit) + field("guarded", p.guarded)
+		field("edit", p.edit) + field("guarded", p.guarded) + field("hasOwnName", p.hasOwnName)
 	for _, inner := range p.parts {
 		text += strings.ReplaceAll("\n"+inner.String(), "\n", "\n  ")
 	}

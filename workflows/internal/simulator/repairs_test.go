@@ -22,6 +22,9 @@ func (w *world) retry(a act) error {
 		case 0, 1:
 			w.decideWires(&ask)
 		case 2:
+			if w.unasked {
+				break
+			}
 			for _, p := range r.flow.find(wire) {
 				w.log("  repeat %s", p.label)
 				w.excuse("a step that is named", []*part{p}, begunTwice)
@@ -55,7 +58,9 @@ func (w *world) executeRetry(ask engine.Retry) error {
 	if err != nil {
 		return err
 	}
-	w.excuseRisks(w.run(ask.Number), plan.Risks, consent{ask.Accept, ask.Strict}.covers())
+	if !w.unasked {
+		w.excuseRisks(w.run(ask.Number), plan.Risks, consent{ask.Accept, ask.Strict}.covers())
+	}
 	if op == nil {
 		return w.execute(ops.RetryRun, &edriv1.RetryRun{Id: ask.Run, Number: ask.Number, Accept: ask.Accept.Names()})
 	}
@@ -82,13 +87,18 @@ func (w *world) resetTo(r *run, to event.Recorded, c consent) error {
 	if err != nil {
 		return err
 	}
-	w.excuseRisks(r, plan.Risks, c.covers()&^workflows.RiskRepeat)
 	w.log("  the plan repeats %q", plan.Repeats)
-	w.excuseReset(r, to.Revision, &plan)
+	if w.unasked {
+		w.allowListed(r, &plan)
+	} else {
+		w.excuseRisks(r, plan.Risks, c.covers()&^workflows.RiskRepeat)
+		w.excuseReset(r, to.Revision, &plan)
+	}
 	return w.hooks.Execute(w.t.Context(), ops.ResetRun, op)
 }
 
-// complete gives an at-most-once step its result, if the bank has booked it.
+// complete gives an at-most-once step its result, if the bank has booked it. With the verb failByHand, the person
+// gives up on the step instead.
 func (w *world) complete(a act) error {
 	p, ok := choose(a.target, where(w.program.find(wire), func(p *part) bool {
 		r := w.lastRun(p.flow())
@@ -97,7 +107,10 @@ func (w *world) complete(a act) error {
 	if !ok {
 		return errNoTarget
 	}
-	w.log("complete %s", p.label)
+	w.log("%s: %s", a.verb, p.label)
+	if a.verb == failByHand {
+		return w.cluster.CompleteStep(w.t.Context(), w.lastRun(p.flow()).ID, p.stepName(), 0, bankDown(p.label))
+	}
 	return w.cluster.CompleteStep(w.t.Context(), w.lastRun(p.flow()).ID, p.stepName(), 0, p.label)
 }
 

@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -53,6 +54,7 @@ type excuse struct {
 	why   string
 	parts []*part
 	rules []rule
+	left  int // how many more breaches it covers
 }
 
 // report collects what happens in a scenario.
@@ -78,10 +80,15 @@ func (r *report) logLocked(line string) {
 }
 
 func (r *report) excuse(why string, parts []*part, rules ...rule) {
+	r.allow(why, math.MaxInt, parts, rules...)
+}
+
+// allow adds an excuse for a limited number of breaches.
+func (r *report) allow(why string, times int, parts []*part, rules ...rule) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(parts) > 0 {
-		r.excuses = append(r.excuses, excuse{why, parts, rules})
+		r.excuses = append(r.excuses, excuse{why, parts, rules, times})
 	}
 }
 
@@ -89,8 +96,9 @@ func (r *report) breach(broken rule, work *part, format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	b := breach{broken, work, fmt.Sprintf(format, args...)}
-	for _, e := range r.excuses {
-		if slices.Contains(e.rules, broken) && slices.Contains(e.parts, work) {
+	for i, e := range r.excuses {
+		if e.left > 0 && slices.Contains(e.rules, broken) && slices.Contains(e.parts, work) {
+			r.excuses[i].left--
 			r.excused = append(r.excused, b)
 			r.logLocked(fmt.Sprintf("  excused by %s: %v", e.why, b))
 			return

@@ -37,6 +37,10 @@ func TestAnyProgramKeepsTheBooksRightUnderAnyActs(t *testing.T) {
 	simulate(t, seeds{70, 500, 100_000}, drawMixed, playMixed)
 }
 
+func TestARepairThatAcceptsNoRiskRepeatsOnlyTheListedCalls(t *testing.T) {
+	simulate(t, seeds{40, 300, 50_000}, drawUnasked, playMixed)
+}
+
 func TestAfterAnyChangeOfCodeTheBooksAreRightOrTheRunIsPaused(t *testing.T) {
 	simulate(t, seeds{20, 130, 20_000}, drawRelease, playMixed)
 }

@@ -19,7 +19,7 @@ func bankDown(label string) error {
 
 // stepName is the same for all steps of a kind, except for those that a person must be able to name.
 func (p *part) stepName() string {
-	if p.is(wire) {
+	if p.is(wire) || p.hasOwnName {
 		return p.label
 	}
 	return string(p.kind)
