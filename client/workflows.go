@@ -109,9 +109,6 @@ func (c *Client) PauseRun(ctx context.Context, run RunID, note string) error {
 // ResumeRun resumes a paused run. The error is check_failed if that would repeat an at-most-once step that
 // may have taken effect: use RetryRunRepeating or CompleteStep then.
 func (c *Client) ResumeRun(ctx context.Context, run RunID, note string) error {
-	if err := c.checkDecided(ctx, run, nil); err != nil {
-		return err
-	}
 	_, err := c.commitOne(ctx, keyOp(ops.PauseRun, &edriv1.PauseRun{Id: run.ID, Number: run.Number, Note: note}))
 	return err
 }
@@ -127,10 +124,14 @@ func (c *Client) RetryRun(ctx context.Context, run RunID, note string) error {
 // RetryRunRepeating is like RetryRun, but may repeat the listed at-most-once steps. Name the steps as in
 // RunRetry.Repeat.
 func (c *Client) RetryRunRepeating(ctx context.Context, run RunID, repeat []string, note string) error {
-	if err := c.checkDecided(ctx, run, repeat); err != nil {
+	r, err := c.Run(ctx, run, Linearizable)
+	if err != nil {
 		return err
 	}
-	_, err := c.commitOne(ctx, keyOp(ops.RetryRun, &edriv1.RetryRun{Id: run.ID, Number: run.Number, Note: note}))
+	if r.Status != workflows.Running {
+		return event.Errorf(event.CodeRunEnded, "run %s/%d has ended: it is %s", r.ID, r.Number, r.Status)
+	}
+	_, err = c.RetryFailedRunWith(ctx, r.RunID, RunRetry{Note: note, Repeat: repeat})
 	return err
 }
 

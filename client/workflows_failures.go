@@ -138,7 +138,10 @@ func (c *Client) PreviewBulkRepair(ctx context.Context, b workflows.BulkRepair) 
 	p := workflows.BulkPreview{
 		Runs: m.GetRuns(), Cutoff: cutoffOf(m.GetCutoff()), Unfinished: unfinishedOf(m.GetUnfinished()),
 		Checked: m.GetChecked(), Continuing: m.GetContinuing(), StartingOver: m.GetStartingOver(), Refused: m.GetRefused(), Refusal: m.GetRefusal(),
-		Skipped: m.GetSkipped(), Compensated: m.GetCompensated(), Compensations: m.GetCompensations(),
+		Skipped: m.GetSkipped(), Compensated: m.GetCompensated(), Compensations: m.GetCompensations(), Pausing: m.GetPausing(), Unchecked: m.GetUnchecked(),
+	}
+	for _, pause := range m.GetPauses() {
+		p.Pauses = append(p.Pauses, workflows.BulkPause{Example: pauseOf(pause.Example), Runs: pause.Runs})
 	}
 	for _, step := range m.GetSteps() {
 		p.Steps = append(p.Steps, workflows.RepeatedStep{Name: step.Name, Runs: step.Runs, NewID: step.NewId})

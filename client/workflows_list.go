@@ -106,11 +106,11 @@ type Reset struct {
 	Reason   string
 	// DropSignals drops the signals that arrived after the reset point. By default the new run receives them again.
 	DropSignals bool
-	// Accept lists the risks that the caller accepts. If Strict is true, any other risk makes the reset fail; see
-	// RunRetry. The risk of repeated work (RiskRepeat) is always accepted.
-	//
-	// If the run has executed a compensation, Accept must include RiskUndone, unless the reset keeps no finished work.
+	// Repeat names the at-most-once steps that may run again. The reset is refused if it would repeat any other.
+	Repeat []string
+	// Accept lists the risks that the caller accepts. Any other risk refuses the reset, except that calls get new effect ids.
 	Accept workflows.Risks
+	// Strict refuses the reset unless a connected worker has replayed it first.
 	Strict bool
 }
 
@@ -123,18 +123,10 @@ func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, erro
 		return RunID{}, err
 	}
 	run.Number = request.Number
-	p, err := c.previewReset(ctx, request)
-	if err != nil {
-		return RunID{}, err
-	}
-	next, err := c.replaceRun(ctx, run, func(ctx context.Context, n *nodes.Server) (uint64, error) {
+	return c.replaceRun(ctx, run, func(ctx context.Context, n *nodes.Server) (uint64, error) {
 		response, err := workflowsReset.Call(ctx, n, request)
 		return response.GetNumber(), err
 	})
-	if err == nil {
-		c.warnOfRisks(p, to.Accept|workflows.RiskRepeat)
-	}
-	return next, err
 }
 
 func (c *Client) resetMessage(ctx context.Context, run RunID, to Reset) (*edriv1.ResetRun, error) {
@@ -152,7 +144,8 @@ func (c *Client) resetMessage(ctx context.Context, run RunID, to Reset) (*edriv1
 		}
 	}
 	return &edriv1.ResetRun{
-		Id: run.ID, Number: run.Number, Revision: uint64(to.Revision), Reason: to.Reason, DropSignals: to.DropSignals, Accept: to.Accept.Names(), Strict: to.Strict,
+		Id: run.ID, Number: run.Number, Revision: uint64(to.Revision), Reason: to.Reason, DropSignals: to.DropSignals,
+		Repeat: to.Repeat, Accept: to.Accept.Names(), Strict: to.Strict,
 	}, nil
 }
 
@@ -166,10 +159,11 @@ func (c *Client) replaceRun(ctx context.Context, run RunID, call func(context.Co
 		unsure = unsure || rpcerr.MayHaveHappened(err)
 		return err
 	})
-	if unsure && event.CodeOf(err) == event.CodeCheckFailed {
+	if code := event.CodeOf(err); unsure && (code == event.CodeCheckFailed || code == event.CodeRunEnded) {
 		if r, failed := c.Run(ctx, run, Linearizable); failed == nil && r.Next != 0 {
 			return RunID{ID: run.ID, Number: r.Next}, nil
 		}
+		err = event.Errorf(event.CodeOutcomeUnknown, "an earlier try may have repaired run %s/%d; the last try was refused: %v", run.ID, run.Number, err)
 	}
 	return RunID{ID: run.ID, Number: next}, err
 }

@@ -3,12 +3,10 @@ package client
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/workflows"
 )
@@ -25,9 +23,9 @@ type RunRetry struct {
 	// Work that is a key of Results does not run again, and gets the map's JSON value as its result.
 	Repeat  []string
 	Results map[string]string
-	// Accept has the risks of the retry that the caller accepts, such as repeated work. The client logs a warning for
-	// any other risk. If Strict is true, any other risk makes the retry fail instead.
+	// Accept has the risks of the retry that the caller accepts, such as repeated work. Any other risk refuses the retry.
 	Accept workflows.Risks
+	// Strict refuses the retry unless a connected worker has replayed it first.
 	Strict bool
 }
 
@@ -48,14 +46,19 @@ type RepairPreview struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Risks lists all risks of the retry or reset, whether the caller has accepted them or not.
 	Risks []workflows.Risk `json:"risks,omitempty"`
+	// Pauses lists the runs that a connected worker's code would pause right after the retry or reset.
+	Pauses []workflows.RepairPause `json:"pauses,omitempty"`
+	// Unchecked is true if no worker has replayed the retry or reset.
+	Unchecked bool `json:"unchecked,omitempty"`
+	// Refusal is the message with which the cluster would refuse the retry or reset. It is empty if it would go ahead.
+	Refusal string `json:"refusal,omitempty"`
+	// Command is the command line that makes the retry or reset, and accepts its risks and its undecided work.
+	Command string `json:"command,omitempty"`
 }
 
-// Unaccepted returns the risks that are not in the given set, both as a list and as a set of their kinds. It omits
-// risks that the field Undecided also lists.
+// Unaccepted returns the risks that are not in the given set, both as a list and as a set of their kinds.
 func (p RepairPreview) Unaccepted(accept workflows.Risks) ([]workflows.Risk, workflows.Risks) {
-	return accept.Left(slices.DeleteFunc(slices.Clone(p.Risks), func(risk workflows.Risk) bool {
-		return slices.ContainsFunc(p.Undecided, func(u UndecidedWork) bool { return u.Why == risk.Why })
-	}))
+	return accept.Left(p.Risks)
 }
 
 // UndecidedWork is a step or a child workflow that may have taken effect. Before a retry, the caller must decide
@@ -63,8 +66,7 @@ func (p RepairPreview) Unaccepted(accept workflows.Risks) ([]workflows.Risk, wor
 type UndecidedWork struct {
 	Name string `json:"name"` // the run and the work's sequence number, as RUN#SEQ
 	Why  string `json:"why"`
-	// RepeatOnly is true if the work cannot be given a result in RunRetry.Results. Name is then the name of a cleanup
-	// step, or the ID of a child.
+	// RepeatOnly is true if the work cannot be given a result in RunRetry.Results. Name is then the name of a step.
 	RepeatOnly bool `json:"repeat_only,omitempty"`
 }
 
@@ -74,15 +76,14 @@ func (c *Client) RetryFailedRun(ctx context.Context, run RunID, step, note strin
 }
 
 // RetryFailedRunWith continues a failed run as a new run, as if the failed work had only taken longer. That
-// work gets a full set of attempts, and keeps its effect ids. The error is check_failed in these cases:
+// work gets a full set of attempts, and keeps its effect ids. For a run that was canceled or has timed out, it repeats a
+// failed compensation. The error is check_failed in these cases, and its message lists all reasons:
 //
 //   - The run has not failed, or not by a step, request or child.
-//   - It is not the latest run with its ID, unless Accept has RiskReplaced.
-//   - Its code reacted to the failure with more work, such as compensation. If those were only
-//     steps that clean up, name them in Repeat. With RiskRepeat in Accept, any other such run starts over.
-//   - It is a child whose parent has gone on, and Repeat does not have its ID.
-//   - Work may have taken effect, and neither Repeat nor Results names it.
-//   - Strict is set, and the retry has a risk that Accept lacks.
+//   - The retry has a risk that Accept lacks. For example, a run that has compensated can only start over.
+//   - An at-most-once step may have taken effect, and neither Repeat nor Results names it.
+//   - The code of a connected worker would pause the run.
+//   - Strict is set, and no worker has replayed the run.
 func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetry) (RunID, error) {
 	if run.Number == 0 {
 		r, err := c.Run(ctx, run, Linearizable)
@@ -90,29 +91,14 @@ func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetr
 			return RunID{}, err
 		}
 		run = r.RunID
-		if r.Status != workflows.Failed {
+		if r.Status != workflows.Failed && r.Status != workflows.Canceled && r.Status != workflows.TimedOut {
 			return RunID{}, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed: it is %s", run.ID, run.Number, r.Status)
 		}
 	}
-	p, err := c.PreviewRetry(ctx, run, with)
-	if err != nil {
-		return RunID{}, err
-	}
-	next, err := c.replaceRun(ctx, run, func(ctx context.Context, n *nodes.Server) (uint64, error) {
+	return c.replaceRun(ctx, run, func(ctx context.Context, n *nodes.Server) (uint64, error) {
 		response, err := workflowsRetry.Call(ctx, n, with.message(run))
 		return response.GetNumber(), err
 	})
-	if err == nil {
-		c.warnOfRisks(p, with.Accept)
-	}
-	return next, err
-}
-
-func (c *Client) warnOfRisks(p RepairPreview, accept workflows.Risks) {
-	left, _ := accept.Left(p.Risks)
-	for _, risk := range left {
-		c.urgent.Warn(warnings.RepairRisk, "the repair has a risk: "+risk.Why, "risk", risk.Kind)
-	}
 }
 
 // risksOf parses the names of risks. A name that only a newer node knows becomes RiskUnknown.
@@ -124,7 +110,8 @@ func risksOf(names ...string) (set workflows.Risks) {
 	return set
 }
 
-// PreviewRetry tells what RetryFailedRunWith would repeat, or returns its error. It changes nothing.
+// PreviewRetry tells what RetryFailedRunWith would repeat, and why it would be refused. It changes nothing. It returns
+// an error if the retry is impossible, whatever the caller accepts.
 func (c *Client) PreviewRetry(ctx context.Context, run RunID, with RunRetry) (RepairPreview, error) {
 	return c.previewRepair(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Retry{Retry: with.message(run)}})
 }
@@ -135,50 +122,28 @@ func (c *Client) PreviewReset(ctx context.Context, run RunID, to Reset) (RepairP
 	if err != nil {
 		return RepairPreview{}, err
 	}
-	return c.previewReset(ctx, request)
-}
-
-func (c *Client) previewReset(ctx context.Context, request *edriv1.ResetRun) (RepairPreview, error) {
 	return c.previewRepair(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Reset_{Reset_: request}})
 }
 
 func riskOf(m *edriv1.RepairRisk) workflows.Risk {
-	return workflows.Risk{Kind: risksOf(m.GetKind()), Run: m.GetRun(), Why: m.GetWhy()}
+	return workflows.Risk{Kind: risksOf(m.GetKind()), Run: m.GetRun(), Why: m.GetWhy(), Fact: m.GetFact()}
+}
+
+func pauseOf(m *edriv1.RepairPause) workflows.RepairPause {
+	return workflows.RepairPause{Run: m.GetRun(), Workflow: m.GetWorkflow(), Why: m.GetWhy(), SameWork: m.GetSameWork(), OtherWork: m.GetOtherWork()}
 }
 
 func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepairRequest) (RepairPreview, error) {
 	m, err := nodes.Invoke(ctx, c.cluster.Ask, repairsPreview, request)
-	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings()}
+	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings(), Unchecked: m.GetUnchecked(), Refusal: m.GetRefusal(), Command: m.GetCommand()}
 	for _, risk := range m.GetRisks() {
 		preview.Risks = append(preview.Risks, riskOf(risk))
-		// The node also lists each risk as a warning. Remove the duplicate.
-		preview.Warnings = slices.DeleteFunc(preview.Warnings, func(line string) bool { return line == risk.Why })
+	}
+	for _, pause := range m.GetPauses() {
+		preview.Pauses = append(preview.Pauses, pauseOf(pause))
 	}
 	for _, u := range m.GetUndecided() {
 		preview.Undecided = append(preview.Undecided, UndecidedWork{u.Name, u.Why, u.RepeatOnly})
 	}
 	return preview, err
-}
-
-// checkDecided fails if resuming a paused run would repeat a step that may have taken effect. Steps in the given list
-// are allowed to repeat. Other reasons for refusal are left to the operation itself.
-func (c *Client) checkDecided(ctx context.Context, run RunID, repeat []string) error {
-	p, err := c.PreviewRetry(ctx, run, RunRetry{Repeat: repeat})
-	switch event.CodeOf(err) {
-	case event.CodeCheckFailed, event.CodeNotFound, event.CodeDenied, event.CodeInvalid:
-		return nil
-	}
-	if len(p.Undecided) == 0 {
-		c.warnOfRisks(p, 0)
-		return err
-	}
-	if r, err := c.Run(ctx, run, Linearizable); err == nil && r.Status == workflows.Failed {
-		return nil
-	}
-	var why, flags string
-	for _, u := range p.Undecided {
-		why += u.Why + ". "
-		flags += " --repeat '" + u.Name + "'"
-	}
-	return event.Errorf(event.CodeCheckFailed, "%sCheck what has happened, then retry with%s, or complete the step", why, flags)
 }

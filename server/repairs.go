@@ -42,6 +42,6 @@ var _ engine.StrictRepairer = repairer{}
 
 // RetryStrictly implements engine.StrictRepairer.
 func (r repairer) RetryStrictly(ctx context.Context, u engine.Unresolved, accept workflows.Risks, note string) error {
-	_, err := r.RetryFailedRunWith(ctx, client.RunID{ID: u.ID, Number: u.Number}, client.RunRetry{Note: note, Accept: accept, Strict: true})
+	_, err := r.RetryFailedRunWith(ctx, client.RunID{ID: u.ID, Number: u.Number}, client.RunRetry{Note: note, Accept: accept})
 	return err
 }

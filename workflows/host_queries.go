@@ -4,11 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"slices"
-	"sort"
 	"time"
 
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
@@ -17,7 +14,8 @@ func (h *host) query(q *Query) {
 	h.mu.Lock()
 	r := h.runs[q.Run.Number]
 	h.mu.Unlock()
-	if r != nil && r.postOr(func() { r.query(q) }, func() { h.queryCopy(q) }) {
+	isReplay := q.Name == replayrules.TrialQuery || q.Name == replayrules.RepairQuery
+	if r != nil && !isReplay && r.postOr(func() { r.query(q) }, func() { h.queryCopy(q) }) {
 		return
 	}
 	h.queryCopy(q)
@@ -45,6 +43,9 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 	run.Rules = run.rules()
 	if q.Name == replayrules.TrialQuery && len(q.Input) > 0 {
 		return h.answerTrial(def, run, q.Input)
+	}
+	if q.Name == replayrules.RepairQuery && len(q.Input) > 0 {
+		return h.answerRepair(def, run, q)
 	}
 	now := h.clock.Now()
 	m := newMachine(def, run, h.cfg.StuckAfter)
@@ -124,62 +125,4 @@ func (r *live) query(q *Query) {
 	if r.m.halt != nil {
 		r.release("a query does not give way") // do not block the run for a stuck query
 	}
-}
-
-// trial is the input of replayrules.TrialQuery, which asks a worker to test a retry of a run by replaying it.
-type trial struct {
-	Cut      event.Revision   `json:"cut"`
-	Doubtful []event.Revision `json:"doubtful"`
-	Sure     []event.Revision `json:"sure"`
-}
-
-// answerTrial tests a retry of a run before the cluster executes it (replayrules.TrialQuery). A retry discards
-// failures from the history, and the workflow's code must still match the remaining events. The answer is the
-// number of failures that can be discarded, counted from the end of trial.Doubtful.
-func (h *host) answerTrial(def *definition, run Run, input json.RawMessage) (json.RawMessage, *Error) {
-	var t trial
-	if err := decode(input, &t); err != nil {
-		return nil, undecodable("input of a trial", err)
-	}
-	var failed error
-	first := sort.Search(len(t.Doubtful), func(i int) bool {
-		fits, err := h.replaysWithout(def, run, t.Cut, slices.Concat(t.Doubtful[i:], t.Sure))
-		if err != nil {
-			failed = err
-		}
-		return fits
-	})
-	return mustMarshal(map[string]int{"fit": len(t.Doubtful) - first}), toError(failed)
-}
-
-// replaysWithout simulates a retry of the run that discards the given failures. It replays the resulting history,
-// and reports whether the workflow's code matches it.
-func (h *host) replaysWithout(def *definition, run Run, cut event.Revision, failures []event.Revision) (bool, error) {
-	now := h.clock.Now()
-	retry := event.Recorded{Revision: cut + 1}
-	retry.Type, retry.Time = HistoryPrefix+KindReset, now
-	retry.Data = mustMarshal(ResetRecord{Revision: cut, Failures: failures, Retry: true})
-	history := func(yield func(event.Recorded, error) bool) {
-		for e, err := range h.cluster.History(h.base, run.ID, run.History) {
-			if e.Revision > cut {
-				break
-			}
-			if !yield(e, err) {
-				return
-			}
-		}
-		yield(retry, nil)
-	}
-	run.Advance = 0
-	m := newMachine(def, run, h.cfg.StuckAfter)
-	h.countWhileStuck(m)
-	defer h.closeMachine(m)
-	if err := m.readRepairs(history); err != nil {
-		return false, err
-	}
-	if err := m.replayAll(history, now); err != nil {
-		return false, err
-	}
-	m.callLeft(now)
-	return m.halt == nil, nil
 }

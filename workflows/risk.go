@@ -1,12 +1,14 @@
 package workflows
 
 import (
+	"fmt"
 	"iter"
 	"math/bits"
 	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
 )
 
 // Risks is a set of the kinds of harm that a retry or a reset could do.
@@ -40,6 +42,38 @@ type Risk struct {
 	Kind Risks  `json:"kind"`
 	Run  string `json:"run"` // the id of the run whose work is at risk, which may be a child
 	Why  string `json:"why"` // a human-readable explanation
+	// Fact is one of the Fact constants, or empty.
+	Fact string `json:"fact,omitempty"`
+}
+
+// These values of Risk.Fact name the risks that a program may want to tell apart.
+const (
+	FactCanceled   = "canceled"    // the run was canceled
+	FactTerminated = "terminated"  // the run was terminated
+	FactStartsOver = "starts_over" // the retry runs the workflow again from its beginning
+)
+
+// RepairPause says why a run would be paused right after a retry or a reset.
+type RepairPause struct {
+	Run      string `json:"run"` // the run's id; the run may be a child
+	Workflow string `json:"workflow"`
+	Why      string `json:"why"`
+	// SameWork and OtherWork are the two possible answers about the changed calls, as the values of the flags of
+	// `edri workflow answer`. A list is empty if that answer is not possible.
+	SameWork  []string `json:"same_work,omitempty"`
+	OtherWork []string `json:"other_work,omitempty"`
+}
+
+// Advice returns a sentence that says how to avoid the pause. It has no full stop, because it may end with a command.
+func (p RepairPause) Advice() string {
+	answer := shell.Edri("workflow answer", p.Workflow)
+	switch {
+	case len(p.SameWork) > 0:
+		return "If it is the same work, run: " + answer.Flag("same-work", p.SameWork...).String()
+	case len(p.OtherWork) > 0:
+		return "If the new code does other work, run: " + answer.Flag("other-work", p.OtherWork...).String()
+	}
+	return "Deploy code that fits the history"
 }
 
 // ParseRisks returns the kinds of risks with these names.
@@ -96,28 +130,42 @@ func (r Risks) Left(risks []Risk) (left []Risk, kinds Risks) {
 	return left, kinds
 }
 
-// Reasons returns the explanations that a person should read before accepting the kinds in r. It gives up to three
-// for each kind and none twice, and says so if the list has more.
+// Reasons returns the explanations that a person should read before accepting the kinds in r. Risks that differ only in
+// their run share one explanation. It gives up to 20 explanations for each kind, and counts the rest.
 func (r Risks) Reasons(risks []Risk) (reasons []string) {
-	const most = 3
-	hasMore := false
+	const most = 20
 	for kind := range r.Kinds() {
 		alike, _ := (^kind).Left(risks)
-		limit := len(reasons) + most
-		for _, risk := range alike {
-			switch {
-			case slices.Contains(reasons, risk.Why):
-			case len(reasons) < limit:
-				reasons = append(reasons, risk.Why)
-			default:
-				hasMore = true
-			}
+		lines := groupReasons(alike)
+		if more := len(lines) - most; more > 0 {
+			lines = append(lines[:most], fmt.Sprintf("and %d more of the risk %s, which --dry-run lists", more, kind))
 		}
-	}
-	if hasMore {
-		reasons = append(reasons, "there are more risks, which the command line lists with --dry-run")
+		reasons = append(reasons, lines...)
 	}
 	return reasons
+}
+
+// groupReasons returns one explanation for each group of risks that differ only in their run.
+func groupReasons(risks []Risk) (lines []string) {
+	var patterns []string
+	groups := map[string][]string{}
+	for _, risk := range risks {
+		pattern := strings.ReplaceAll(risk.Why, " "+risk.Run+" ", " \x00 ")
+		if groups[pattern] == nil {
+			patterns = append(patterns, pattern)
+		}
+		if !slices.Contains(groups[pattern], risk.Why) {
+			groups[pattern] = append(groups[pattern], risk.Why)
+		}
+	}
+	for _, pattern := range patterns {
+		line := groups[pattern][0]
+		if others := len(groups[pattern]) - 1; others > 0 {
+			line += " (and likewise " + event.FormatCount(others, "other run") + ")"
+		}
+		lines = append(lines, line)
+	}
+	return lines
 }
 
 // Check returns the error check_failed if the list has a risk whose kind is not in r, the set of accepted kinds.

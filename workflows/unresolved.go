@@ -15,7 +15,7 @@ type FailureState string
 const (
 	FailureFailed   FailureState = "failed"
 	FailureTimedOut FailureState = "timed_out"
-	FailurePaused   FailureState = "paused"   // paused by a fault in the code, or by a step without attempts left
+	FailurePaused   FailureState = "paused"   // paused by a fault, by a step without attempts left, or despite a cancel
 	FailureRetrying FailureState = "retrying" // a step has failed, and gets another attempt
 	// FailureUnfinished is an ended run that counts as a failure only because of its Unfinished work.
 	FailureUnfinished FailureState = "unfinished"
@@ -173,6 +173,12 @@ type BulkPreview struct {
 	Refused uint64 `json:"refused"`
 	// Refusal says why one of the refused runs needs a repair of its own.
 	Refusal string `json:"refusal,omitempty"`
+	// Pausing counts the runs that the repair would skip, because the connected workers' code would pause them.
+	Pausing uint64 `json:"pausing"`
+	// Pauses groups these runs by the reason.
+	Pauses []BulkPause `json:"pauses,omitempty"`
+	// Unchecked counts the runs that would continue or start over, although no worker has replayed them.
+	Unchecked uint64 `json:"unchecked"`
 	// Skipped counts the runs that would continue or start over, but have a risk that the repair does not accept.
 	Skipped uint64 `json:"skipped"`
 	// Compensated counts the runs that would repeat work after their compensations, or those of a child, have run.
@@ -199,6 +205,14 @@ type RepeatedStep struct {
 type BulkRisk struct {
 	// Example is the risk of one of these runs.
 	Example Risk `json:"example"`
+	// Runs is the number of runs.
+	Runs uint64 `json:"runs"`
+}
+
+// BulkPause counts the runs that a retry would pause for the same reason.
+type BulkPause struct {
+	// Example is the pause of one of these runs.
+	Example RepairPause `json:"example"`
 	// Runs is the number of runs.
 	Runs uint64 `json:"runs"`
 }

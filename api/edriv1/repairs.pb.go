@@ -104,7 +104,6 @@ type isPreviewRepairRequest_Repair interface {
 }
 
 type PreviewRepairRequest_Retry struct {
-	// Of a run that has failed.
 	Retry *RetryRun `protobuf:"bytes,1,opt,name=retry,proto3,oneof"`
 }
 
@@ -127,15 +126,23 @@ type RepairPreview struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The work that is done again, as lines for people.
 	Repeats []string `protobuf:"bytes,1,rep,name=repeats,proto3" json:"repeats,omitempty"`
-	// Work that a retry must name, in repeat or results. Without that it is refused.
+	// Work that the repair must name, in repeat or results. Without that it is refused.
 	Undecided []*UndecidedWork `protobuf:"bytes,2,rep,name=undecided,proto3" json:"undecided,omitempty"`
-	// What a retry cannot make up for, and the risks that the request does not accept, as lines for people.
+	// What the repair cannot make up for, as lines for people.
 	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// All risks, accepted or not.
 	Risks []*RepairRisk `protobuf:"bytes,4,rep,name=risks,proto3" json:"risks,omitempty"`
 	// Always true. Clients of 0.7.0 read it.
-	ChecksRisks   bool         `protobuf:"varint,5,opt,name=checks_risks,json=checksRisks,proto3" json:"checks_risks,omitempty"`
-	Bulk          *BulkPreview `protobuf:"bytes,6,opt,name=bulk,proto3" json:"bulk,omitempty"`
+	ChecksRisks bool         `protobuf:"varint,5,opt,name=checks_risks,json=checksRisks,proto3" json:"checks_risks,omitempty"`
+	Bulk        *BulkPreview `protobuf:"bytes,6,opt,name=bulk,proto3" json:"bulk,omitempty"`
+	// The message with which the repair would be refused. Empty: it would go ahead.
+	Refusal string `protobuf:"bytes,7,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// The command line that makes this repair, and accepts its risks and its undecided work.
+	Command string `protobuf:"bytes,8,opt,name=command,proto3" json:"command,omitempty"`
+	// The runs that a connected worker's code would pause right after the repair.
+	Pauses []*RepairPause `protobuf:"bytes,9,rep,name=pauses,proto3" json:"pauses,omitempty"`
+	// No worker has replayed the repair.
+	Unchecked     bool `protobuf:"varint,10,opt,name=unchecked,proto3" json:"unchecked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -212,6 +219,167 @@ func (x *RepairPreview) GetBulk() *BulkPreview {
 	return nil
 }
 
+func (x *RepairPreview) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
+func (x *RepairPreview) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
+func (x *RepairPreview) GetPauses() []*RepairPause {
+	if x != nil {
+		return x.Pauses
+	}
+	return nil
+}
+
+func (x *RepairPreview) GetUnchecked() bool {
+	if x != nil {
+		return x.Unchecked
+	}
+	return false
+}
+
+// RepairPause says why a run would be paused right after a repair.
+type RepairPause struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The run's id. The run may be a child.
+	Run      string `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	Workflow string `protobuf:"bytes,2,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	// For people.
+	Why string `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
+	// The possible answers about the changed calls, as NAME or NAME=NEW_NAME. Empty: that answer is not possible.
+	SameWork      []string `protobuf:"bytes,4,rep,name=same_work,json=sameWork,proto3" json:"same_work,omitempty"`
+	OtherWork     []string `protobuf:"bytes,5,rep,name=other_work,json=otherWork,proto3" json:"other_work,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RepairPause) Reset() {
+	*x = RepairPause{}
+	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepairPause) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepairPause) ProtoMessage() {}
+
+func (x *RepairPause) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepairPause.ProtoReflect.Descriptor instead.
+func (*RepairPause) Descriptor() ([]byte, []int) {
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RepairPause) GetRun() string {
+	if x != nil {
+		return x.Run
+	}
+	return ""
+}
+
+func (x *RepairPause) GetWorkflow() string {
+	if x != nil {
+		return x.Workflow
+	}
+	return ""
+}
+
+func (x *RepairPause) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
+func (x *RepairPause) GetSameWork() []string {
+	if x != nil {
+		return x.SameWork
+	}
+	return nil
+}
+
+func (x *RepairPause) GetOtherWork() []string {
+	if x != nil {
+		return x.OtherWork
+	}
+	return nil
+}
+
+// BulkPause counts the runs that a retry would pause for the same reason.
+type BulkPause struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Example       *RepairPause           `protobuf:"bytes,1,opt,name=example,proto3" json:"example,omitempty"`
+	Runs          uint64                 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BulkPause) Reset() {
+	*x = BulkPause{}
+	mi := &file_edriv1_repairs_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BulkPause) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BulkPause) ProtoMessage() {}
+
+func (x *BulkPause) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_repairs_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BulkPause.ProtoReflect.Descriptor instead.
+func (*BulkPause) Descriptor() ([]byte, []int) {
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *BulkPause) GetExample() *RepairPause {
+	if x != nil {
+		return x.Example
+	}
+	return nil
+}
+
+func (x *BulkPause) GetRuns() uint64 {
+	if x != nil {
+		return x.Runs
+	}
+	return 0
+}
+
 // BulkPreview tells what a bulk repair would do.
 type BulkPreview struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -223,7 +391,7 @@ type BulkPreview struct {
 	Unfinished []*UnfinishedWork `protobuf:"bytes,3,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
 	// The other fields are only of a retry. The leader checks runs for a few seconds, and counts those.
 	Checked uint64 `protobuf:"varint,4,opt,name=checked,proto3" json:"checked,omitempty"`
-	// Each checked run continues from its failure, starts over, or needs a repair of its own.
+	// Each checked run continues from its failure, starts over, needs a repair of its own, or is pausing.
 	Continuing   uint64 `protobuf:"varint,5,opt,name=continuing,proto3" json:"continuing,omitempty"`
 	StartingOver uint64 `protobuf:"varint,6,opt,name=starting_over,json=startingOver,proto3" json:"starting_over,omitempty"`
 	Refused      uint64 `protobuf:"varint,7,opt,name=refused,proto3" json:"refused,omitempty"`
@@ -237,13 +405,18 @@ type BulkPreview struct {
 	Compensations []string        `protobuf:"bytes,11,rep,name=compensations,proto3" json:"compensations,omitempty"`
 	Steps         []*RepeatedStep `protobuf:"bytes,12,rep,name=steps,proto3" json:"steps,omitempty"`
 	Risks         []*BulkRisk     `protobuf:"bytes,13,rep,name=risks,proto3" json:"risks,omitempty"`
+	// The runs that would be skipped, because a connected worker's code would pause them.
+	Pausing uint64       `protobuf:"varint,14,opt,name=pausing,proto3" json:"pausing,omitempty"`
+	Pauses  []*BulkPause `protobuf:"bytes,15,rep,name=pauses,proto3" json:"pauses,omitempty"`
+	// The runs that would continue or start over, although no worker has replayed them.
+	Unchecked     uint64 `protobuf:"varint,16,opt,name=unchecked,proto3" json:"unchecked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BulkPreview) Reset() {
 	*x = BulkPreview{}
-	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	mi := &file_edriv1_repairs_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -255,7 +428,7 @@ func (x *BulkPreview) String() string {
 func (*BulkPreview) ProtoMessage() {}
 
 func (x *BulkPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	mi := &file_edriv1_repairs_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -268,7 +441,7 @@ func (x *BulkPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkPreview.ProtoReflect.Descriptor instead.
 func (*BulkPreview) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{2}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *BulkPreview) GetRuns() uint64 {
@@ -362,6 +535,27 @@ func (x *BulkPreview) GetRisks() []*BulkRisk {
 	return nil
 }
 
+func (x *BulkPreview) GetPausing() uint64 {
+	if x != nil {
+		return x.Pausing
+	}
+	return 0
+}
+
+func (x *BulkPreview) GetPauses() []*BulkPause {
+	if x != nil {
+		return x.Pauses
+	}
+	return nil
+}
+
+func (x *BulkPreview) GetUnchecked() uint64 {
+	if x != nil {
+		return x.Unchecked
+	}
+	return 0
+}
+
 // RepeatedStep counts the runs in which a step would run again.
 type RepeatedStep struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -375,7 +569,7 @@ type RepeatedStep struct {
 
 func (x *RepeatedStep) Reset() {
 	*x = RepeatedStep{}
-	mi := &file_edriv1_repairs_proto_msgTypes[3]
+	mi := &file_edriv1_repairs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -387,7 +581,7 @@ func (x *RepeatedStep) String() string {
 func (*RepeatedStep) ProtoMessage() {}
 
 func (x *RepeatedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[3]
+	mi := &file_edriv1_repairs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -400,7 +594,7 @@ func (x *RepeatedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatedStep.ProtoReflect.Descriptor instead.
 func (*RepeatedStep) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{3}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RepeatedStep) GetName() string {
@@ -435,7 +629,7 @@ type BulkRisk struct {
 
 func (x *BulkRisk) Reset() {
 	*x = BulkRisk{}
-	mi := &file_edriv1_repairs_proto_msgTypes[4]
+	mi := &file_edriv1_repairs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -447,7 +641,7 @@ func (x *BulkRisk) String() string {
 func (*BulkRisk) ProtoMessage() {}
 
 func (x *BulkRisk) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[4]
+	mi := &file_edriv1_repairs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -460,7 +654,7 @@ func (x *BulkRisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkRisk.ProtoReflect.Descriptor instead.
 func (*BulkRisk) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{4}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *BulkRisk) GetExample() *RepairRisk {
@@ -485,14 +679,16 @@ type RepairRisk struct {
 	// The id of the run whose work is at risk, which may be a child.
 	Run string `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"`
 	// For people.
-	Why           string `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
+	Why string `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
+	// canceled, terminated or starts_over. Empty for any other risk.
+	Fact          string `protobuf:"bytes,4,opt,name=fact,proto3" json:"fact,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RepairRisk) Reset() {
 	*x = RepairRisk{}
-	mi := &file_edriv1_repairs_proto_msgTypes[5]
+	mi := &file_edriv1_repairs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -504,7 +700,7 @@ func (x *RepairRisk) String() string {
 func (*RepairRisk) ProtoMessage() {}
 
 func (x *RepairRisk) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[5]
+	mi := &file_edriv1_repairs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -517,7 +713,7 @@ func (x *RepairRisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairRisk.ProtoReflect.Descriptor instead.
 func (*RepairRisk) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{5}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RepairRisk) GetKind() string {
@@ -541,6 +737,13 @@ func (x *RepairRisk) GetWhy() string {
 	return ""
 }
 
+func (x *RepairRisk) GetFact() string {
+	if x != nil {
+		return x.Fact
+	}
+	return ""
+}
+
 // UndecidedWork is a step or a child that may have taken effect.
 type UndecidedWork struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -548,7 +751,7 @@ type UndecidedWork struct {
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// For people.
 	Why string `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
-	// It takes no result: it is a cleanup step, or a child whose parent has gone on.
+	// It takes no result: it is a cleanup step, or a step of a run that is reset or starts over.
 	RepeatOnly    bool `protobuf:"varint,3,opt,name=repeat_only,json=repeatOnly,proto3" json:"repeat_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -556,7 +759,7 @@ type UndecidedWork struct {
 
 func (x *UndecidedWork) Reset() {
 	*x = UndecidedWork{}
-	mi := &file_edriv1_repairs_proto_msgTypes[6]
+	mi := &file_edriv1_repairs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -568,7 +771,7 @@ func (x *UndecidedWork) String() string {
 func (*UndecidedWork) ProtoMessage() {}
 
 func (x *UndecidedWork) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[6]
+	mi := &file_edriv1_repairs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -581,7 +784,7 @@ func (x *UndecidedWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndecidedWork.ProtoReflect.Descriptor instead.
 func (*UndecidedWork) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{6}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *UndecidedWork) GetName() string {
@@ -615,7 +818,7 @@ type ListFailuresRequest struct {
 
 func (x *ListFailuresRequest) Reset() {
 	*x = ListFailuresRequest{}
-	mi := &file_edriv1_repairs_proto_msgTypes[7]
+	mi := &file_edriv1_repairs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +830,7 @@ func (x *ListFailuresRequest) String() string {
 func (*ListFailuresRequest) ProtoMessage() {}
 
 func (x *ListFailuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[7]
+	mi := &file_edriv1_repairs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +843,7 @@ func (x *ListFailuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailuresRequest.ProtoReflect.Descriptor instead.
 func (*ListFailuresRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{7}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListFailuresRequest) GetWorkflow() string {
@@ -670,7 +873,7 @@ type ListFailuresResponse struct {
 
 func (x *ListFailuresResponse) Reset() {
 	*x = ListFailuresResponse{}
-	mi := &file_edriv1_repairs_proto_msgTypes[8]
+	mi := &file_edriv1_repairs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +885,7 @@ func (x *ListFailuresResponse) String() string {
 func (*ListFailuresResponse) ProtoMessage() {}
 
 func (x *ListFailuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[8]
+	mi := &file_edriv1_repairs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -695,7 +898,7 @@ func (x *ListFailuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailuresResponse.ProtoReflect.Descriptor instead.
 func (*ListFailuresResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{8}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListFailuresResponse) GetGroups() []*FailureGroup {
@@ -753,7 +956,7 @@ type ForgottenFailures struct {
 
 func (x *ForgottenFailures) Reset() {
 	*x = ForgottenFailures{}
-	mi := &file_edriv1_repairs_proto_msgTypes[9]
+	mi := &file_edriv1_repairs_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -765,7 +968,7 @@ func (x *ForgottenFailures) String() string {
 func (*ForgottenFailures) ProtoMessage() {}
 
 func (x *ForgottenFailures) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[9]
+	mi := &file_edriv1_repairs_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -778,7 +981,7 @@ func (x *ForgottenFailures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgottenFailures.ProtoReflect.Descriptor instead.
 func (*ForgottenFailures) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{9}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ForgottenFailures) GetWorkflow() string {
@@ -816,7 +1019,7 @@ type FailureCount struct {
 
 func (x *FailureCount) Reset() {
 	*x = FailureCount{}
-	mi := &file_edriv1_repairs_proto_msgTypes[10]
+	mi := &file_edriv1_repairs_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -828,7 +1031,7 @@ func (x *FailureCount) String() string {
 func (*FailureCount) ProtoMessage() {}
 
 func (x *FailureCount) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[10]
+	mi := &file_edriv1_repairs_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -841,7 +1044,7 @@ func (x *FailureCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailureCount.ProtoReflect.Descriptor instead.
 func (*FailureCount) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{10}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FailureCount) GetWorkflow() string {
@@ -900,7 +1103,7 @@ type FailureGroup struct {
 
 func (x *FailureGroup) Reset() {
 	*x = FailureGroup{}
-	mi := &file_edriv1_repairs_proto_msgTypes[11]
+	mi := &file_edriv1_repairs_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +1115,7 @@ func (x *FailureGroup) String() string {
 func (*FailureGroup) ProtoMessage() {}
 
 func (x *FailureGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[11]
+	mi := &file_edriv1_repairs_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +1128,7 @@ func (x *FailureGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailureGroup.ProtoReflect.Descriptor instead.
 func (*FailureGroup) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{11}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FailureGroup) GetId() string {
@@ -1026,7 +1229,7 @@ type FailedStep struct {
 
 func (x *FailedStep) Reset() {
 	*x = FailedStep{}
-	mi := &file_edriv1_repairs_proto_msgTypes[12]
+	mi := &file_edriv1_repairs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1038,7 +1241,7 @@ func (x *FailedStep) String() string {
 func (*FailedStep) ProtoMessage() {}
 
 func (x *FailedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[12]
+	mi := &file_edriv1_repairs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1051,7 +1254,7 @@ func (x *FailedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedStep.ProtoReflect.Descriptor instead.
 func (*FailedStep) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{12}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FailedStep) GetName() string {
@@ -1106,7 +1309,7 @@ type BulkRepair struct {
 
 func (x *BulkRepair) Reset() {
 	*x = BulkRepair{}
-	mi := &file_edriv1_repairs_proto_msgTypes[13]
+	mi := &file_edriv1_repairs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1118,7 +1321,7 @@ func (x *BulkRepair) String() string {
 func (*BulkRepair) ProtoMessage() {}
 
 func (x *BulkRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[13]
+	mi := &file_edriv1_repairs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1131,7 +1334,7 @@ func (x *BulkRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkRepair.ProtoReflect.Descriptor instead.
 func (*BulkRepair) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{13}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BulkRepair) GetNumber() uint64 {
@@ -1260,7 +1463,7 @@ type SkippedRuns struct {
 
 func (x *SkippedRuns) Reset() {
 	*x = SkippedRuns{}
-	mi := &file_edriv1_repairs_proto_msgTypes[14]
+	mi := &file_edriv1_repairs_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1475,7 @@ func (x *SkippedRuns) String() string {
 func (*SkippedRuns) ProtoMessage() {}
 
 func (x *SkippedRuns) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[14]
+	mi := &file_edriv1_repairs_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1488,7 @@ func (x *SkippedRuns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedRuns.ProtoReflect.Descriptor instead.
 func (*SkippedRuns) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{14}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SkippedRuns) GetKind() string {
@@ -1325,14 +1528,29 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"\x05retry\x18\x01 \x01(\v2\x11.edri.v1.RetryRunH\x00R\x05retry\x12)\n" +
 	"\x05reset\x18\x02 \x01(\v2\x11.edri.v1.ResetRunH\x00R\x05reset\x12.\n" +
 	"\x04bulk\x18\x03 \x01(\v2\x18.edri.v1.StartBulkRepairH\x00R\x04bulkB\b\n" +
-	"\x06repair\"\xf3\x01\n" +
+	"\x06repair\"\xf3\x02\n" +
 	"\rRepairPreview\x12\x18\n" +
 	"\arepeats\x18\x01 \x03(\tR\arepeats\x124\n" +
 	"\tundecided\x18\x02 \x03(\v2\x16.edri.v1.UndecidedWorkR\tundecided\x12\x1a\n" +
 	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12)\n" +
 	"\x05risks\x18\x04 \x03(\v2\x13.edri.v1.RepairRiskR\x05risks\x12!\n" +
 	"\fchecks_risks\x18\x05 \x01(\bR\vchecksRisks\x12(\n" +
-	"\x04bulk\x18\x06 \x01(\v2\x14.edri.v1.BulkPreviewR\x04bulk\"\xd2\x03\n" +
+	"\x04bulk\x18\x06 \x01(\v2\x14.edri.v1.BulkPreviewR\x04bulk\x12\x18\n" +
+	"\arefusal\x18\a \x01(\tR\arefusal\x12\x18\n" +
+	"\acommand\x18\b \x01(\tR\acommand\x12,\n" +
+	"\x06pauses\x18\t \x03(\v2\x14.edri.v1.RepairPauseR\x06pauses\x12\x1c\n" +
+	"\tunchecked\x18\n" +
+	" \x01(\bR\tunchecked\"\x89\x01\n" +
+	"\vRepairPause\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\tR\x03run\x12\x1a\n" +
+	"\bworkflow\x18\x02 \x01(\tR\bworkflow\x12\x10\n" +
+	"\x03why\x18\x03 \x01(\tR\x03why\x12\x1b\n" +
+	"\tsame_work\x18\x04 \x03(\tR\bsameWork\x12\x1d\n" +
+	"\n" +
+	"other_work\x18\x05 \x03(\tR\totherWork\"O\n" +
+	"\tBulkPause\x12.\n" +
+	"\aexample\x18\x01 \x01(\v2\x14.edri.v1.RepairPauseR\aexample\x12\x12\n" +
+	"\x04runs\x18\x02 \x01(\x04R\x04runs\"\xb6\x04\n" +
 	"\vBulkPreview\x12\x12\n" +
 	"\x04runs\x18\x01 \x01(\x04R\x04runs\x12+\n" +
 	"\x06cutoff\x18\x02 \x01(\v2\x13.edri.v1.BulkCutoffR\x06cutoff\x127\n" +
@@ -1351,19 +1569,23 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	" \x01(\x04R\vcompensated\x12$\n" +
 	"\rcompensations\x18\v \x03(\tR\rcompensations\x12+\n" +
 	"\x05steps\x18\f \x03(\v2\x15.edri.v1.RepeatedStepR\x05steps\x12'\n" +
-	"\x05risks\x18\r \x03(\v2\x11.edri.v1.BulkRiskR\x05risks\"M\n" +
+	"\x05risks\x18\r \x03(\v2\x11.edri.v1.BulkRiskR\x05risks\x12\x18\n" +
+	"\apausing\x18\x0e \x01(\x04R\apausing\x12*\n" +
+	"\x06pauses\x18\x0f \x03(\v2\x12.edri.v1.BulkPauseR\x06pauses\x12\x1c\n" +
+	"\tunchecked\x18\x10 \x01(\x04R\tunchecked\"M\n" +
 	"\fRepeatedStep\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04runs\x18\x02 \x01(\x04R\x04runs\x12\x15\n" +
 	"\x06new_id\x18\x03 \x01(\bR\x05newId\"M\n" +
 	"\bBulkRisk\x12-\n" +
 	"\aexample\x18\x01 \x01(\v2\x13.edri.v1.RepairRiskR\aexample\x12\x12\n" +
-	"\x04runs\x18\x02 \x01(\x04R\x04runs\"D\n" +
+	"\x04runs\x18\x02 \x01(\x04R\x04runs\"X\n" +
 	"\n" +
 	"RepairRisk\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\tR\x03run\x12\x10\n" +
-	"\x03why\x18\x03 \x01(\tR\x03why\"V\n" +
+	"\x03why\x18\x03 \x01(\tR\x03why\x12\x12\n" +
+	"\x04fact\x18\x04 \x01(\tR\x04fact\"V\n" +
 	"\rUndecidedWork\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\x12\x1f\n" +
@@ -1453,58 +1675,63 @@ func file_edriv1_repairs_proto_rawDescGZIP() []byte {
 	return file_edriv1_repairs_proto_rawDescData
 }
 
-var file_edriv1_repairs_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_edriv1_repairs_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_edriv1_repairs_proto_goTypes = []any{
 	(*PreviewRepairRequest)(nil), // 0: edri.v1.PreviewRepairRequest
 	(*RepairPreview)(nil),        // 1: edri.v1.RepairPreview
-	(*BulkPreview)(nil),          // 2: edri.v1.BulkPreview
-	(*RepeatedStep)(nil),         // 3: edri.v1.RepeatedStep
-	(*BulkRisk)(nil),             // 4: edri.v1.BulkRisk
-	(*RepairRisk)(nil),           // 5: edri.v1.RepairRisk
-	(*UndecidedWork)(nil),        // 6: edri.v1.UndecidedWork
-	(*ListFailuresRequest)(nil),  // 7: edri.v1.ListFailuresRequest
-	(*ListFailuresResponse)(nil), // 8: edri.v1.ListFailuresResponse
-	(*ForgottenFailures)(nil),    // 9: edri.v1.ForgottenFailures
-	(*FailureCount)(nil),         // 10: edri.v1.FailureCount
-	(*FailureGroup)(nil),         // 11: edri.v1.FailureGroup
-	(*FailedStep)(nil),           // 12: edri.v1.FailedStep
-	(*BulkRepair)(nil),           // 13: edri.v1.BulkRepair
-	(*SkippedRuns)(nil),          // 14: edri.v1.SkippedRuns
-	(*RetryRun)(nil),             // 15: edri.v1.RetryRun
-	(*ResetRun)(nil),             // 16: edri.v1.ResetRun
-	(*StartBulkRepair)(nil),      // 17: edri.v1.StartBulkRepair
-	(*BulkCutoff)(nil),           // 18: edri.v1.BulkCutoff
-	(*UnfinishedWork)(nil),       // 19: edri.v1.UnfinishedWork
+	(*RepairPause)(nil),          // 2: edri.v1.RepairPause
+	(*BulkPause)(nil),            // 3: edri.v1.BulkPause
+	(*BulkPreview)(nil),          // 4: edri.v1.BulkPreview
+	(*RepeatedStep)(nil),         // 5: edri.v1.RepeatedStep
+	(*BulkRisk)(nil),             // 6: edri.v1.BulkRisk
+	(*RepairRisk)(nil),           // 7: edri.v1.RepairRisk
+	(*UndecidedWork)(nil),        // 8: edri.v1.UndecidedWork
+	(*ListFailuresRequest)(nil),  // 9: edri.v1.ListFailuresRequest
+	(*ListFailuresResponse)(nil), // 10: edri.v1.ListFailuresResponse
+	(*ForgottenFailures)(nil),    // 11: edri.v1.ForgottenFailures
+	(*FailureCount)(nil),         // 12: edri.v1.FailureCount
+	(*FailureGroup)(nil),         // 13: edri.v1.FailureGroup
+	(*FailedStep)(nil),           // 14: edri.v1.FailedStep
+	(*BulkRepair)(nil),           // 15: edri.v1.BulkRepair
+	(*SkippedRuns)(nil),          // 16: edri.v1.SkippedRuns
+	(*RetryRun)(nil),             // 17: edri.v1.RetryRun
+	(*ResetRun)(nil),             // 18: edri.v1.ResetRun
+	(*StartBulkRepair)(nil),      // 19: edri.v1.StartBulkRepair
+	(*BulkCutoff)(nil),           // 20: edri.v1.BulkCutoff
+	(*UnfinishedWork)(nil),       // 21: edri.v1.UnfinishedWork
 }
 var file_edriv1_repairs_proto_depIdxs = []int32{
-	15, // 0: edri.v1.PreviewRepairRequest.retry:type_name -> edri.v1.RetryRun
-	16, // 1: edri.v1.PreviewRepairRequest.reset:type_name -> edri.v1.ResetRun
-	17, // 2: edri.v1.PreviewRepairRequest.bulk:type_name -> edri.v1.StartBulkRepair
-	6,  // 3: edri.v1.RepairPreview.undecided:type_name -> edri.v1.UndecidedWork
-	5,  // 4: edri.v1.RepairPreview.risks:type_name -> edri.v1.RepairRisk
-	2,  // 5: edri.v1.RepairPreview.bulk:type_name -> edri.v1.BulkPreview
-	18, // 6: edri.v1.BulkPreview.cutoff:type_name -> edri.v1.BulkCutoff
-	19, // 7: edri.v1.BulkPreview.unfinished:type_name -> edri.v1.UnfinishedWork
-	3,  // 8: edri.v1.BulkPreview.steps:type_name -> edri.v1.RepeatedStep
-	4,  // 9: edri.v1.BulkPreview.risks:type_name -> edri.v1.BulkRisk
-	5,  // 10: edri.v1.BulkRisk.example:type_name -> edri.v1.RepairRisk
-	11, // 11: edri.v1.ListFailuresResponse.groups:type_name -> edri.v1.FailureGroup
-	10, // 12: edri.v1.ListFailuresResponse.counts:type_name -> edri.v1.FailureCount
-	13, // 13: edri.v1.ListFailuresResponse.repairs:type_name -> edri.v1.BulkRepair
-	9,  // 14: edri.v1.ListFailuresResponse.forgotten:type_name -> edri.v1.ForgottenFailures
-	19, // 15: edri.v1.FailureGroup.unfinished:type_name -> edri.v1.UnfinishedWork
-	12, // 16: edri.v1.FailureGroup.steps:type_name -> edri.v1.FailedStep
-	14, // 17: edri.v1.BulkRepair.skipped:type_name -> edri.v1.SkippedRuns
-	18, // 18: edri.v1.BulkRepair.cutoff:type_name -> edri.v1.BulkCutoff
-	0,  // 19: edri.v1.Repairs.Preview:input_type -> edri.v1.PreviewRepairRequest
-	7,  // 20: edri.v1.Repairs.ListFailures:input_type -> edri.v1.ListFailuresRequest
-	1,  // 21: edri.v1.Repairs.Preview:output_type -> edri.v1.RepairPreview
-	8,  // 22: edri.v1.Repairs.ListFailures:output_type -> edri.v1.ListFailuresResponse
-	21, // [21:23] is the sub-list for method output_type
-	19, // [19:21] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	17, // 0: edri.v1.PreviewRepairRequest.retry:type_name -> edri.v1.RetryRun
+	18, // 1: edri.v1.PreviewRepairRequest.reset:type_name -> edri.v1.ResetRun
+	19, // 2: edri.v1.PreviewRepairRequest.bulk:type_name -> edri.v1.StartBulkRepair
+	8,  // 3: edri.v1.RepairPreview.undecided:type_name -> edri.v1.UndecidedWork
+	7,  // 4: edri.v1.RepairPreview.risks:type_name -> edri.v1.RepairRisk
+	4,  // 5: edri.v1.RepairPreview.bulk:type_name -> edri.v1.BulkPreview
+	2,  // 6: edri.v1.RepairPreview.pauses:type_name -> edri.v1.RepairPause
+	2,  // 7: edri.v1.BulkPause.example:type_name -> edri.v1.RepairPause
+	20, // 8: edri.v1.BulkPreview.cutoff:type_name -> edri.v1.BulkCutoff
+	21, // 9: edri.v1.BulkPreview.unfinished:type_name -> edri.v1.UnfinishedWork
+	5,  // 10: edri.v1.BulkPreview.steps:type_name -> edri.v1.RepeatedStep
+	6,  // 11: edri.v1.BulkPreview.risks:type_name -> edri.v1.BulkRisk
+	3,  // 12: edri.v1.BulkPreview.pauses:type_name -> edri.v1.BulkPause
+	7,  // 13: edri.v1.BulkRisk.example:type_name -> edri.v1.RepairRisk
+	13, // 14: edri.v1.ListFailuresResponse.groups:type_name -> edri.v1.FailureGroup
+	12, // 15: edri.v1.ListFailuresResponse.counts:type_name -> edri.v1.FailureCount
+	15, // 16: edri.v1.ListFailuresResponse.repairs:type_name -> edri.v1.BulkRepair
+	11, // 17: edri.v1.ListFailuresResponse.forgotten:type_name -> edri.v1.ForgottenFailures
+	21, // 18: edri.v1.FailureGroup.unfinished:type_name -> edri.v1.UnfinishedWork
+	14, // 19: edri.v1.FailureGroup.steps:type_name -> edri.v1.FailedStep
+	16, // 20: edri.v1.BulkRepair.skipped:type_name -> edri.v1.SkippedRuns
+	20, // 21: edri.v1.BulkRepair.cutoff:type_name -> edri.v1.BulkCutoff
+	0,  // 22: edri.v1.Repairs.Preview:input_type -> edri.v1.PreviewRepairRequest
+	9,  // 23: edri.v1.Repairs.ListFailures:input_type -> edri.v1.ListFailuresRequest
+	1,  // 24: edri.v1.Repairs.Preview:output_type -> edri.v1.RepairPreview
+	10, // 25: edri.v1.Repairs.ListFailures:output_type -> edri.v1.ListFailuresResponse
+	24, // [24:26] is the sub-list for method output_type
+	22, // [22:24] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_repairs_proto_init() }
@@ -1524,7 +1751,7 @@ func file_edriv1_repairs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_repairs_proto_rawDesc), len(file_edriv1_repairs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

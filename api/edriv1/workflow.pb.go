@@ -1329,7 +1329,7 @@ type RetryRun struct {
 	Results map[string]string `protobuf:"bytes,6,rep,name=results,proto3" json:"results,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Only of Workflows.Retry. The kinds of risks that the caller accepts: see RepairRisk.
 	Accept []string `protobuf:"bytes,7,rep,name=accept,proto3" json:"accept,omitempty"`
-	// Only of Workflows.Retry: any other risk refuses the retry. Without it, most risks are warnings.
+	// Only of Workflows.Retry: refuses a retry that no worker has replayed.
 	Strict        bool `protobuf:"varint,8,opt,name=strict,proto3" json:"strict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1485,7 +1485,8 @@ func (x *RetryStep) GetSeq() uint64 {
 }
 
 // ResetRun ends a run, if it has not, and starts another of its id that has the
-// beginning of its history. Signals after it are received again.
+// beginning of its history. Signals after it are received again. Call Workflows.Reset with it:
+// the node refuses this operation in a commit.
 type ResetRun struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1516,8 +1517,10 @@ type ResetRun struct {
 	// that it cuts. Only nodes know its format.
 	Decisions []byte `protobuf:"bytes,13,opt,name=decisions,proto3" json:"decisions,omitempty"`
 	// Only of Workflows.Reset, as in RetryRun. A reset always accepts the risk repeat.
-	Accept        []string `protobuf:"bytes,14,rep,name=accept,proto3" json:"accept,omitempty"`
-	Strict        bool     `protobuf:"varint,15,opt,name=strict,proto3" json:"strict,omitempty"`
+	Accept []string `protobuf:"bytes,14,rep,name=accept,proto3" json:"accept,omitempty"`
+	Strict bool     `protobuf:"varint,15,opt,name=strict,proto3" json:"strict,omitempty"`
+	// Only of Workflows.Reset: the at-most-once steps that may run again.
+	Repeat        []string `protobuf:"bytes,16,rep,name=repeat,proto3" json:"repeat,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1655,6 +1658,13 @@ func (x *ResetRun) GetStrict() bool {
 		return x.Strict
 	}
 	return false
+}
+
+func (x *ResetRun) GetRepeat() []string {
+	if x != nil {
+		return x.Repeat
+	}
+	return nil
 }
 
 // CompleteStep gives a step of a run its result or its error, in the place of the step's function: an
@@ -3684,8 +3694,10 @@ func (x *RunStarted) GetWarning() string {
 
 // RunChanged is the result of what is sent to a run.
 type RunChanged struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Number uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	// For people: Workflows.Retry has retried the run, although no worker has replayed it.
+	Warning       string `protobuf:"bytes,10,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3725,6 +3737,13 @@ func (x *RunChanged) GetNumber() uint64 {
 		return x.Number
 	}
 	return 0
+}
+
+func (x *RunChanged) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
 }
 
 type RunAdvanced struct {
@@ -3972,7 +3991,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\tRetryStep\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\xa5\x03\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\xbd\x03\n" +
 	"\bResetRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1a\n" +
@@ -3991,7 +4010,8 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x06spawns\x18\f \x01(\fR\x06spawns\x12\x1c\n" +
 	"\tdecisions\x18\r \x01(\fR\tdecisions\x12\x16\n" +
 	"\x06accept\x18\x0e \x03(\tR\x06accept\x12\x16\n" +
-	"\x06strict\x18\x0f \x01(\bR\x06strict\"\xb8\x01\n" +
+	"\x06strict\x18\x0f \x01(\bR\x06strict\x12\x16\n" +
+	"\x06repeat\x18\x10 \x03(\tR\x06repeat\"\xb8\x01\n" +
 	"\fCompleteStep\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -4164,10 +4184,12 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x18\n" +
 	"\astarted\x18\x02 \x01(\bR\astarted\x12\x18\n" +
 	"\awarning\x18\n" +
-	" \x01(\tR\awarning\"$\n" +
+	" \x01(\tR\awarning\">\n" +
 	"\n" +
 	"RunChanged\x12\x16\n" +
-	"\x06number\x18\x01 \x01(\x04R\x06number\"W\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x18\n" +
+	"\awarning\x18\n" +
+	" \x01(\tR\awarning\"W\n" +
 	"\vRunAdvanced\x12\x18\n" +
 	"\aadvance\x18\x01 \x01(\x04R\aadvance\x12\x12\n" +
 	"\x04over\x18\x02 \x01(\bR\x04over\x12\x1a\n" +

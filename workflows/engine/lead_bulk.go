@@ -14,6 +14,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/repair"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 const (
@@ -210,8 +212,8 @@ func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk.Repai
 // risksOf returns the kinds of possible harm, such as repeated work, that a person must still accept before a run can
 // be retried. It returns none if accepting them would not help.
 func (r *bulkRunner) risksOf(ctx context.Context, u Unresolved, accepted workflows.Risks) workflows.Risks {
-	plan, err := r.engine.PlanRetry(ctx, r.node.View, Retry{Run: u.ID, Number: u.Number, Preview: true, Accept: workflows.AllRisks})
-	if err != nil || len(plan.Undecided) > 0 {
+	plan, err := r.engine.PlanRetry(ctx, r.node.View, Retry{Run: u.ID, Number: u.Number, Preview: true, Accept: accepted})
+	if err != nil || len(plan.Undecided)+len(plan.Pauses) > 0 {
 		return 0
 	}
 	_, kinds := accepted.Left(plan.Risks)
@@ -223,20 +225,30 @@ func (r *bulkRunner) failure(b *bulk.Repair, number uint64) (u Unresolved, wante
 	defer v.Close()
 	f, err := failures.UnresolvedOf(v, number)
 	u = publicFailure(f)
-	if err != nil || !b.Selects(u.State, u.Group()) {
+	if err != nil || !b.Selects(u.State, u.Group(), hasFailedCompensation(v, number)) {
 		return u, false, err
 	}
 	late, err := b.IsTooLate(v, number, u.Time)
 	return u, !late, err
 }
 
+// hasFailedCompensation reports whether a retry can repeat the compensation of a run that was canceled or has timed out.
+func hasFailedCompensation(v *core.View, number uint64) bool {
+	r, err := rows.ViewRun(v, number)
+	if err != nil {
+		return false // The run has been deleted.
+	}
+	has, _ := repair.HasFailedCompensation(v, r) // An unreadable list leaves the run among the failures.
+	return has
+}
+
 // groupsOfBulk returns the numbers of the runs that b must retry or dismiss, with one list for each group of failures.
 // No list is empty.
 func (e *Engine) groupsOfBulk(ctx context.Context, view func() *core.View, b *bulk.Repair) (groups [][]uint64, _ error) {
-	var candidates [][]failedRun
+	var candidates []failureGroup
 	complete, err := e.eachFailureGroup(ctx, func(g *failureGroup) {
-		if g.workflow == b.Workflow && b.Selects(g.state, g.id) {
-			candidates = append(candidates, slices.Clone(g.runs))
+		if g.workflow == b.Workflow && b.Selects(g.state, g.id, true) {
+			candidates = append(candidates, failureGroup{state: g.state, runs: slices.Clone(g.runs)})
 		}
 	})
 	if err != nil {
@@ -249,12 +261,12 @@ func (e *Engine) groupsOfBulk(ctx context.Context, view func() *core.View, b *bu
 	defer v.Close()
 	for _, group := range candidates {
 		var runs []uint64
-		for _, r := range group {
+		for _, r := range group.runs {
 			late, err := b.IsTooLate(v, r.number, r.time)
 			if err != nil {
 				return nil, err
 			}
-			if !late {
+			if !late && (b.Covers(group.state) || hasFailedCompensation(v, r.number)) {
 				runs = append(runs, r.number)
 			}
 		}

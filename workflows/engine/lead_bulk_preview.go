@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
@@ -95,7 +96,7 @@ func (e *Engine) previewRetries(ctx context.Context, view func() *core.View, run
 	for begin := range bulkAtOnce {
 		group.Go(func() {
 			for i := begin; i < len(runs) && patience.Err() == nil; i += bulkAtOnce {
-				plan, err := e.planOneOfMany(patience, view, runs[i])
+				plan, err := e.planOneOfMany(patience, view, runs[i], t.accept)
 				if patience.Err() == nil { // else the plan may lack the answer of a worker
 					t.add(plan, err)
 				}
@@ -107,8 +108,8 @@ func (e *Engine) previewRetries(ctx context.Context, view func() *core.View, run
 	return ctx.Err()
 }
 
-// planOneOfMany plans the retry of a run as a bulk repair would make it, if all risks were accepted.
-func (e *Engine) planOneOfMany(ctx context.Context, view func() *core.View, number uint64) (Plan, error) {
+// planOneOfMany plans the retry of a run as a bulk repair would make it.
+func (e *Engine) planOneOfMany(ctx context.Context, view func() *core.View, number uint64, accept workflows.Risks) (Plan, error) {
 	v := view()
 	u, err := failures.UnresolvedOf(v, number)
 	v.Close()
@@ -118,9 +119,9 @@ func (e *Engine) planOneOfMany(ctx context.Context, view func() *core.View, numb
 	case u.State == "":
 		return Plan{}, event.Errorf(event.CodeCheckFailed, "a run has just been repaired")
 	case u.State == workflows.FailureRetrying:
-		return Plan{summary: repair.Summary{Steps: []repair.Step{{Name: u.Step}}}}, nil
+		return Plan{Summary: repair.Summary{Steps: []repair.Step{{Name: u.Step}}}}, nil
 	}
-	return e.PlanRetry(ctx, view, Retry{Run: u.ID, Number: number, Preview: true, Accept: workflows.AllRisks})
+	return e.PlanRetry(ctx, view, Retry{Run: u.ID, Number: number, Preview: true, Accept: accept})
 }
 
 // retryTally sums the plans of many retries in a preview.
@@ -141,27 +142,47 @@ func (t *retryTally) add(plan Plan, refusal error) {
 		p.Refused++
 		p.Refusal = cmp.Or(p.Refusal, event.AsError(refusal).Message)
 		return
+	case len(plan.Pauses) > 0:
+		p.Pausing++
+		t.addPause(plan.Pauses[0])
+		return
 	case len(plan.Undecided) > 0:
 		p.Refused++
 		p.Refusal = cmp.Or(p.Refusal, plan.Undecided[0].Why)
 		return
-	case plan.summary.StartsOver:
+	case plan.Summary.StartsOver:
 		p.StartingOver++
 	default:
 		p.Continuing++
 	}
-	if plan.summary.Compensated {
+	if plan.Unchecked {
+		p.Unchecked++
+	}
+	if plan.Summary.Compensated {
 		p.Compensated++
 	}
-	for _, name := range plan.summary.Compensations {
+	for _, name := range plan.Summary.Compensations {
 		if len(p.Compensations) < maxPreviewed && !slices.Contains(p.Compensations, name) {
 			p.Compensations = append(p.Compensations, name)
 		}
 	}
-	for _, step := range plan.summary.Steps {
+	for _, step := range plan.Summary.Steps {
 		t.addStep(step)
 	}
 	t.addRisks(plan.Risks)
+}
+
+// addPause counts a run in the group of the pauses that need the same answer, or else have the same reason.
+func (t *retryTally) addPause(pause workflows.RepairPause) {
+	p := t.preview
+	i := slices.IndexFunc(p.Pauses, func(g workflows.BulkPause) bool {
+		return g.Example.Advice() == pause.Advice() && (len(pause.OtherWork) > 0 || gist.Of(g.Example.Why) == gist.Of(pause.Why))
+	})
+	if i >= 0 {
+		p.Pauses[i].Runs++
+	} else if len(p.Pauses) < maxPreviewed {
+		p.Pauses = append(p.Pauses, workflows.BulkPause{Example: pause, Runs: 1})
+	}
 }
 
 func (t *retryTally) addStep(step repair.Step) {
@@ -198,6 +219,9 @@ func (t *retryTally) addRisks(risks []workflows.Risk) {
 func (t *retryTally) sort() {
 	p := t.preview
 	slices.Sort(p.Compensations)
+	slices.SortFunc(p.Pauses, func(a, b workflows.BulkPause) int {
+		return cmp.Or(cmp.Compare(b.Runs, a.Runs), cmp.Compare(a.Example.Advice(), b.Example.Advice()))
+	})
 	slices.SortFunc(p.Risks, func(a, b workflows.BulkRisk) int { return cmp.Compare(a.Example.Kind, b.Example.Kind) })
 	slices.SortFunc(p.Steps, func(a, b workflows.RepeatedStep) int {
 		switch {

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"fmt"
 	"reflect"
 	"strings"
@@ -9,19 +8,10 @@ import (
 
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
-	"github.com/edri-io/edri/workflows/engine/internal/repair"
-	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // These public types are copied field by field from internal types, so the compiler does not notice a missing field.
 func TestPublicCopiesHaveEveryField(t *testing.T) {
-	plan := repair.Plan{
-		Repeats: []string{"repeat"}, Undecided: []repair.Undecided{{Name: "a#1"}}, Warnings: []string{"warning"},
-		Risks: make([]workflows.Risk, 2), Unaccepted: make([]workflows.Risk, 1),
-		Summary: repair.Summary{StartsOver: true}, Op: &runop.Reset{}, Refusal: errors.New("refused"),
-	}
-	checkFieldsCopied(t, plan, publicPlan(plan))
-
 	failure := failures.Unresolved{
 		ID: "a", Number: 1, Workflow: "order", State: workflows.FailurePaused, Error: "declined", Step: "charge",
 		Unfinished: "refund", Time: 2, ErrorType: "CardError", Blamed: true, OnlyInterrupted: true,

@@ -39,7 +39,7 @@ func (c *Cluster) Terminate(id, reason string) error {
 func (c *Cluster) Retry(id string) error {
 	v := c.state.View()
 	defer v.Close()
-	if r, err := engine.RunOf(v, id, 0); err != nil || r.Status != workflows.Failed {
+	if r, err := engine.RunOf(v, id, 0); err != nil || r.Status == workflows.Running || r.Status == workflows.Completed {
 		if err := engine.CheckResume(v, id, 0); err != nil {
 			return err
 		}
@@ -130,12 +130,20 @@ func (c *Cluster) Resume(id string) error {
 
 // Reset replaces the latest run with the id by a new run, and returns the new number. The new run keeps the
 // history up to and including the given revision, and receives later signals again. A revision at which the
-// workflow's code has ended is invalid. Reset accepts all risks, such as repeated work.
+// workflow's code has ended is invalid. Reset accepts all risks, and also repeats at-most-once steps.
 func (c *Cluster) Reset(id string, revision event.Revision) (number uint64, err error) {
 	return c.repair(func() (engine.Plan, error) {
+		ask := engine.Reset{Run: id, Revision: revision, Accept: workflows.AllRisks}
 		v := c.state.View()
 		defer v.Close()
-		return engine.Reset{Run: id, Revision: revision, Accept: workflows.AllRisks}.Plan(v)
+		plan, err := ask.Plan(v)
+		if err != nil || len(plan.Undecided) == 0 {
+			return plan, err
+		}
+		for _, u := range plan.Undecided {
+			ask.Repeat = append(ask.Repeat, u.Name)
+		}
+		return ask.Plan(v)
 	})
 }
 

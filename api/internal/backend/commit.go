@@ -45,7 +45,7 @@ func (s *Service) Execute(ctx context.Context, commit []byte) ([]byte, error) {
 }
 
 func (s *Service) submit(ctx context.Context, commit []byte) ([]byte, error) {
-	answers, err := s.SubmitAll(ctx, [][]byte{commit})
+	answers, err := s.SubmitAll(ctx, [][]byte{commit}, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -62,10 +62,10 @@ type CommitAnswer struct {
 }
 
 // SubmitAll submits commits in order, and waits for the answer to each.
-func (s *Service) SubmitAll(ctx context.Context, commits [][]byte) ([]CommitAnswer, error) {
+func (s *Service) SubmitAll(ctx context.Context, commits [][]byte, check CommitCheck) ([]CommitAnswer, error) {
 	answers := make([]CommitAnswer, len(commits))
 	answered := make(chan struct{}, len(commits))
-	s.Submit(auth.CallerOf(ctx).Submits(), commits, func(i int, result []byte, err *event.Error) {
+	s.Submit(auth.CallerOf(ctx).Submits(), commits, check, func(i int, result []byte, err *event.Error) {
 		answers[i] = CommitAnswer{result, err}
 		answered <- struct{}{}
 	})

@@ -6,9 +6,12 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
+// CommitCheck returns an error to refuse an encoded commit before it is submitted. A nil CommitCheck allows all commits.
+type CommitCheck func(commit []byte) error
+
 // Submit is the node's SubmitAs for the commits of clients, which it first passes through package saferules. It may
 // replace the elements of commits.
-func (s *Service) Submit(caller consensus.Caller, commits [][]byte, done consensus.Done) {
+func (s *Service) Submit(caller consensus.Caller, commits [][]byte, check CommitCheck, done consensus.Done) {
 	begin := 0
 	submitUpTo := func(end int) {
 		switch offset := begin; {
@@ -23,7 +26,13 @@ func (s *Service) Submit(caller consensus.Caller, commits [][]byte, done consens
 	stored := &definitions{s, caller.Grants}
 	for i, commit := range commits {
 		var err error
-		if commits[i], err = saferules.Complete(commit, stored); err != nil {
+		if check != nil {
+			err = check(commit)
+		}
+		if err == nil {
+			commits[i], err = saferules.Complete(commit, stored)
+		}
+		if err != nil {
 			submitUpTo(i)
 			done(i, nil, event.AsError(err))
 		}

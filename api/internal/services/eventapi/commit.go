@@ -25,7 +25,9 @@ func commit(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.Commit
 	if f.Err != nil {
 		return nil, apierror.Invalid(f.Err)
 	}
-	workflowapi.WarnOfRepeatedSteps(ctx, s, f.Bytes)
+	if err := workflowapi.GateRepairs(ctx, s)(f.Bytes); err != nil {
+		return nil, err
+	}
 	result, err := s.Execute(ctx, f.Bytes)
 	if err != nil {
 		return nil, err

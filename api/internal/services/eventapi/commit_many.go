@@ -36,10 +36,9 @@ func commitMany(ctx context.Context, s *backend.Service, f *commitsFrame) (*resu
 	}
 	commits = commits[:1+auth.FlowOf(ctx).Take(len(commits)-1)] // the request has counted as one
 	for i, commit := range commits {
-		workflowapi.WarnOfRepeatedSteps(ctx, s, commit)
 		commits[i] = s.CarryTrace(ctx, commit)
 	}
-	answers, err := s.SubmitAll(ctx, commits)
+	answers, err := s.SubmitAll(ctx, commits, workflowapi.GateRepairs(ctx, s))
 	if err != nil {
 		return nil, err
 	}

@@ -92,14 +92,13 @@ func (c *commitStream) submit(ctx context.Context, frame []byte) error {
 		}
 		identities[i] = rpc.CommitID{Session: session, Sequence: sequence, Size: len(b)}
 		size += len(b)
-		workflowapi.WarnOfRepeatedSteps(ctx, c.service, b)
 	}
 	c.mu.Lock()
 	c.bytes += size
 	c.mu.Unlock()
 	c.flow.Count(len(commits)-1, 0) // the frame counts as one
 	c.service.Metrics.Commits.Add(float64(len(commits)))
-	c.service.Submit(c.caller, commits, func(i int, result []byte, err *event.Error) {
+	c.service.Submit(c.caller, commits, workflowapi.GateRepairs(ctx, c.service), func(i int, result []byte, err *event.Error) {
 		c.refused(err)
 		c.done(identities[i], arrived, result, err)
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/reading"
 	"github.com/edri-io/edri/api/internal/rpc"
+	"github.com/edri-io/edri/api/internal/services/workflowapi"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -178,7 +179,7 @@ func (d *deliverStream) settle(ctx context.Context, list []wire.Settling) error 
 		return nil
 	}
 	d.service.Metrics.Commits.Add(float64(len(commits)))
-	d.service.Submit(d.caller, commits, func(i int, result []byte, err *event.Error) {
+	d.service.Submit(d.caller, commits, workflowapi.GateRepairs(ctx, d.service), func(i int, result []byte, err *event.Error) {
 		d.refused(err)
 		d.done(ids[i], result, err)
 	})

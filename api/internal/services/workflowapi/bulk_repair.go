@@ -39,6 +39,10 @@ func bulkPreviewMessage(p *workflows.BulkPreview) *edriv1.BulkPreview {
 	m := &edriv1.BulkPreview{
 		Runs: p.Runs, Cutoff: cutoffMessage(p.Cutoff), Checked: p.Checked, Continuing: p.Continuing, StartingOver: p.StartingOver,
 		Refused: p.Refused, Refusal: p.Refusal, Skipped: p.Skipped, Compensated: p.Compensated, Compensations: p.Compensations,
+		Pausing: p.Pausing, Unchecked: p.Unchecked,
+	}
+	for _, pause := range p.Pauses {
+		m.Pauses = append(m.Pauses, &edriv1.BulkPause{Example: pauseMessage(pause.Example), Runs: pause.Runs})
 	}
 	for _, u := range p.Unfinished {
 		m.Unfinished = append(m.Unfinished, &edriv1.UnfinishedWork{Kind: u.Kind, Name: u.Name, Count: u.Count})
@@ -60,5 +64,9 @@ func cutoffMessage(c workflows.BulkCutoff) *edriv1.BulkCutoff {
 }
 
 func riskMessage(risk workflows.Risk) *edriv1.RepairRisk {
-	return &edriv1.RepairRisk{Kind: risk.Kind.String(), Run: risk.Run, Why: risk.Why}
+	return &edriv1.RepairRisk{Kind: risk.Kind.String(), Run: risk.Run, Why: risk.Why, Fact: risk.Fact}
+}
+
+func pauseMessage(p workflows.RepairPause) *edriv1.RepairPause {
+	return &edriv1.RepairPause{Run: p.Run, Workflow: p.Workflow, Why: p.Why, SameWork: p.SameWork, OtherWork: p.OtherWork}
 }

@@ -23,7 +23,7 @@ const (
 )
 
 func registerList(t *rpc.Table) {
-	rpc.Unary(t, rpcnames.WorkflowsResetProcedure, rpc.Decoded(resetRun), auth.ByCommit.Unaudited(auth.InRunHistory))
+	rpc.UnaryAtLeader(t, rpcnames.WorkflowsResetProcedure, rpc.Decoded(resetRun), auth.ByCommit.Unaudited(auth.InRunHistory))
 	rpc.Unary(t, rpcnames.WorkflowsListProcedure, rpc.Decoded(listRuns), auth.Filtered.Unaudited(auth.OnlyReads))
 }
 
@@ -66,32 +66,36 @@ func resetRun(ctx context.Context, s *backend.Service, m *edriv1.ResetRun) (*edr
 	if len(m.Signals) > 0 || m.Through != 0 || len(m.Failures) > 0 || len(m.Children) > 0 || m.Attributes != "" || len(m.Retry) > 0 {
 		return nil, event.Errorf(event.CodeInvalid, "signals, through, failures, children, attributes and retry: the node sets these fields; leave them out")
 	}
-	if err := s.Await(ctx, backend.Freshness{Linearizable: true}); err != nil {
-		return nil, err
-	}
-	if err := mayRun(ctx, s, m.Id, m.Number, core.Control); err != nil {
-		return nil, err
-	}
-	for try := 1; ; try++ {
-		body, err := resetOp(s, m)
-		if err != nil {
-			return nil, err
-		}
-		r, err := s.ExecuteOp(ctx, ops.ResetRun, body)
-		if event.CodeOf(err) != event.CodeRevisionConflict || try == maxResets {
-			return r.GetRunStarted(), err
-		}
-		if err := s.Await(ctx, backend.Freshness{Linearizable: true}); err != nil {
-			return nil, err
-		}
-	}
-}
-
-// resetOp returns the encoded operation, with the fields that the node adds.
-func resetOp(s *backend.Service, m *edriv1.ResetRun) ([]byte, error) {
-	plan, err := planReset(s, m)
+	number, _, err := runToRepair(ctx, s, m.Id, m.Number)
 	if err != nil {
 		return nil, err
 	}
-	return opOf(s, &plan)
+	m.Number = number
+	plan, err := planReset(ctx, s, m)
+	warning := warningOf(&plan)
+	for try := 1; err == nil; try++ {
+		var body []byte
+		if body, err = plan.Op(); err != nil {
+			break
+		}
+		r, refusal := s.ExecuteOp(ctx, ops.ResetRun, body)
+		if event.CodeOf(refusal) != event.CodeRevisionConflict || try == maxResets {
+			return &edriv1.RunStarted{Number: r.GetRunStarted().GetNumber(), Started: r.GetRunStarted().GetStarted(), Warning: warning}, refusal
+		}
+		plan, err = planResetAgain(s, m)
+	}
+	return nil, err
+}
+
+// planResetAgain plans a reset after its run has gone on. It skips the replay, because the history up to the reset point
+// is the same, and a busy run would go on again meanwhile.
+func planResetAgain(s *backend.Service, m *edriv1.ResetRun) (engine.Plan, error) {
+	ask, err := resetOf(m)
+	if err != nil {
+		return engine.Plan{}, err
+	}
+	ask.Strict = false
+	v := s.Config.Node.View()
+	defer v.Close()
+	return ask.Plan(v)
 }

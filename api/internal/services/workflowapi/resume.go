@@ -6,9 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -18,39 +16,25 @@ import (
 // commitOpsField is the number of the field ops in edri.v1.Commit.
 const commitOpsField = 7
 
-// WarnOfRepeatedSteps logs each operation of a client's commit that would repeat an at-most-once step. The node cannot
-// refuse such a commit, because the operation does not say whether a person has confirmed the repeat. A malformed
-// commit is refused later, when it is submitted.
-func WarnOfRepeatedSteps(ctx context.Context, s *backend.Service, commit []byte) {
-	fields := wire.Walk(commit)
-	for fields.Next() {
-		if fields.Number != commitOpsField {
-			continue
+// GateRepairs returns the check that passes the repairs in a client's commit through the gate. A malformed commit is
+// refused later, when it is submitted.
+func GateRepairs(ctx context.Context, s *backend.Service) backend.CommitCheck {
+	return func(commit []byte) error {
+		fields := wire.Walk(commit)
+		for fields.Next() {
+			if fields.Number != commitOpsField {
+				continue
+			}
+			if err := gateOperation(ctx, s, fields.Bytes); err != nil {
+				return err
+			}
 		}
-		run := resumedRun(fields.Bytes)
-		if run == nil {
-			continue
-		}
-		if err := checkResumeLocally(ctx, s, run); event.CodeOf(err) == event.CodeCheckFailed {
-			s.Config.Logger.Warn("a commit asks to repeat an at-most-once step",
-				"run", run.Id, "principal", auth.CallerOf(ctx).Principal, "why", err)
-		}
+		return nil
 	}
 }
 
-// checkResumeLocally is checkResume without a call to the leader, which would delay the client's later commits.
-func checkResumeLocally(ctx context.Context, s *backend.Service, m *edriv1.PauseRun) error {
-	v := s.Config.Node.View()
-	defer v.Close()
-	r, err := runFor(ctx, v, m.Id, m.Number, core.Control)
-	if err != nil {
-		return err
-	}
-	return engine.CheckResume(v, m.Id, r.Number)
-}
-
-// resumedRun returns the run that an encoded edri.v1.Op resumes or retries, or nil.
-func resumedRun(op []byte) *edriv1.PauseRun {
+// gateOperation checks an encoded edri.v1.Op.
+func gateOperation(ctx context.Context, s *backend.Service, op []byte) error {
 	field := wire.Walk(op)
 	if !field.Next() {
 		return nil
@@ -59,13 +43,41 @@ func resumedRun(op []byte) *edriv1.PauseRun {
 	case ops.PauseRun:
 		var m edriv1.PauseRun
 		if proto.Unmarshal(field.Bytes, &m) == nil && !m.Paused {
-			return &m
+			return checkResume(ctx, s, m.Id, m.Number)
 		}
 	case ops.RetryRun:
 		var m edriv1.RetryRun
 		if proto.Unmarshal(field.Bytes, &m) == nil {
-			return &edriv1.PauseRun{Id: m.Id, Number: m.Number}
+			return checkResume(ctx, s, m.Id, m.Number)
+		}
+	case ops.ResetRun:
+		var m edriv1.ResetRun
+		if proto.Unmarshal(field.Bytes, &m) == nil {
+			return ifControlled(ctx, s, m.Id, m.Number, func(uint64) error {
+				return event.Errorf(event.CodeCheckFailed, "reset_run: the leader must check a reset first; call Workflows.Reset instead")
+			})
 		}
 	}
 	return nil
+}
+
+func checkResume(ctx context.Context, s *backend.Service, id string, number uint64) error {
+	return ifControlled(ctx, s, id, number, func(number uint64) error {
+		v := s.Config.Node.View()
+		defer v.Close()
+		return engine.CheckResume(v, id, number)
+	})
+}
+
+// ifControlled calls check with the run's number. It does nothing if the operation will be refused anyway, because the
+// run is unknown or the caller may not control it.
+func ifControlled(ctx context.Context, s *backend.Service, id string, number uint64, check func(number uint64) error) error {
+	number, _, err := runToRepair(ctx, s, id, number)
+	switch event.CodeOf(err) {
+	case "":
+		return check(number)
+	case event.CodeNotFound, event.CodeDenied, event.CodeInvalid:
+		return nil
+	}
+	return err
 }

@@ -25,44 +25,45 @@ func registerRetry(t *rpc.Table) {
 	rpc.UnaryAtLeader(t, rpcnames.RepairsPreviewProcedure, previewRepair, auth.InHandler.Unaudited(auth.OnlyReads)) // the request does not name the run's workflow
 }
 
+// uncheckedWarning is the warning of a repair that has gone ahead without a replay.
+const uncheckedWarning = "no worker has replayed the run first, so it may be paused when a worker takes it"
+
 // retryRun lets a paused run go on, and starts another one in the place of a failed run.
 func retryRun(ctx context.Context, s *backend.Service, m *edriv1.RetryRun) (*edriv1.RunChanged, error) {
 	for try := 1; ; try++ {
-		number, failed, err := runToRepair(ctx, s, m.Id, m.Number)
-		switch {
-		case err != nil:
+		number, mayHaveFailed, err := runToRepair(ctx, s, m.Id, m.Number)
+		if err != nil {
 			return nil, err
-		case !failed && (m.Step != "" || len(m.Results) > 0):
-			return nil, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed; to retry a paused run, leave the step out", m.Id, number)
-		case !failed:
-			m.Number = number
-			return retryPaused(ctx, s, m)
 		}
 		m.Number = number
+		if !mayHaveFailed {
+			return retryPaused(ctx, s, m)
+		}
 		plan, err := planRetry(ctx, s, m, false)
 		if err != nil {
 			return nil, err
 		}
-		body, err := opOf(s, &plan)
+		body, err := plan.Op()
 		if err != nil {
 			return nil, err
 		}
 		r, err := s.ExecuteOp(ctx, ops.ResetRun, body)
 		if event.CodeOf(err) != event.CodeRevisionConflict || try == maxResets { // else a child has changed meanwhile
-			return &edriv1.RunChanged{Number: r.GetRunStarted().GetNumber()}, err
+			return &edriv1.RunChanged{Number: r.GetRunStarted().GetNumber(), Warning: warningOf(&plan)}, err
 		}
 	}
 }
 
-// retryPaused lets a paused run go on, unless that would repeat a step that must be named.
+// retryPaused lets a paused run go on, if the gate allows it.
 func retryPaused(ctx context.Context, s *backend.Service, m *edriv1.RetryRun) (*edriv1.RunChanged, error) {
+	if m.Step != "" || len(m.Results) > 0 {
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed; to retry a paused run, leave the step out", m.Id, m.Number)
+	}
 	plan, err := planRetry(ctx, s, m, true)
 	if event.CodeOf(err) == event.CodeCheckFailed { // no failure has paused it, as the operation will say
-		err = nil
-	} else if err == nil {
-		_, err = opOf(s, &plan)
+		err = checkResume(ctx, s, m.Id, m.Number)
 	}
-	if err != nil {
+	if err := cmp.Or(err, plan.Refusal); err != nil {
 		return nil, err
 	}
 	body, err := proto.Marshal(&edriv1.RetryRun{Id: m.Id, Number: m.Number, Note: m.Note, Accept: m.Accept})
@@ -70,7 +71,14 @@ func retryPaused(ctx context.Context, s *backend.Service, m *edriv1.RetryRun) (*
 		return nil, err
 	}
 	r, err := s.ExecuteOp(ctx, ops.RetryRun, body)
-	return r.GetRunChanged(), err
+	return &edriv1.RunChanged{Number: r.GetRunChanged().GetNumber(), Warning: warningOf(&plan)}, err
+}
+
+func warningOf(plan *engine.Plan) string {
+	if plan.Unchecked {
+		return uncheckedWarning
+	}
+	return ""
 }
 
 // pauseRun pauses a run, or resumes it unless that would repeat a step that must be named.
@@ -80,36 +88,22 @@ func pauseRun(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.Paus
 		return nil, apierror.Invalid(err)
 	}
 	if !m.Paused {
-		if err := checkResume(ctx, s, m); err != nil {
+		if err := checkResume(ctx, s, m.Id, m.Number); err != nil {
 			return nil, err
 		}
 	}
 	return changeRun[edriv1.PauseRun](ops.PauseRun)(ctx, s, f)
 }
 
-func checkResume(ctx context.Context, s *backend.Service, m *edriv1.PauseRun) error {
-	number, _, err := runToRepair(ctx, s, m.Id, m.Number)
-	if err != nil {
-		switch event.CodeOf(err) {
-		case event.CodeNotFound, event.CodeDenied, event.CodeInvalid:
-			return nil // the operation is refused too
-		}
-		return err
-	}
-	v := s.Config.Node.View()
-	defer v.Close()
-	return engine.CheckResume(v, m.Id, number)
-}
-
-// runToRepair finds a run that the caller may control, and reports whether it has failed.
-func runToRepair(ctx context.Context, s *backend.Service, id string, number uint64) (found uint64, failed bool, err error) {
+// runToRepair finds a run that the caller may control, and reports whether it has ended in a way that a retry may repair.
+func runToRepair(ctx context.Context, s *backend.Service, id string, number uint64) (found uint64, mayHaveFailed bool, err error) {
 	if err := s.Await(ctx, backend.Freshness{Linearizable: true}); err != nil {
 		return 0, false, err
 	}
 	v := s.Config.Node.View()
 	defer v.Close()
 	r, err := runFor(ctx, v, id, number, core.Control)
-	return r.Number, r.Status == workflows.Failed, err
+	return r.Number, r.Status == workflows.Failed || r.Status == workflows.Canceled || r.Status == workflows.TimedOut, err
 }
 
 func planRetry(ctx context.Context, s *backend.Service, m *edriv1.RetryRun, preview bool) (engine.Plan, error) {
@@ -125,26 +119,22 @@ func planRetry(ctx context.Context, s *backend.Service, m *edriv1.RetryRun, prev
 	return plan, cmp.Or(allowed(), err)
 }
 
-func planReset(s *backend.Service, m *edriv1.ResetRun) (engine.Plan, error) {
+func resetOf(m *edriv1.ResetRun) (engine.Reset, error) {
 	accept, err := workflows.ParseRisks(m.Accept...)
+	return engine.Reset{
+		Run: m.Id, Number: m.Number, Revision: event.Revision(m.Revision), DropSignals: m.DropSignals, Reason: m.Reason,
+		Repeat: m.Repeat, Accept: accept, Strict: m.Strict,
+	}, err
+}
+
+func planReset(ctx context.Context, s *backend.Service, m *edriv1.ResetRun) (engine.Plan, error) {
+	ask, err := resetOf(m)
 	if err != nil {
 		return engine.Plan{}, err
 	}
-	v := s.Config.Node.View()
-	defer v.Close()
-	return engine.Reset{
-		Run: m.Id, Number: m.Number, Revision: event.Revision(m.Revision), DropSignals: m.DropSignals, Reason: m.Reason, Accept: accept, Strict: m.Strict,
-	}.Plan(v)
-}
-
-// opOf returns the operation of a plan. It logs the risks that the plan takes unasked, since not every client shows them.
-func opOf(s *backend.Service, plan *engine.Plan) ([]byte, error) {
-	body, err := plan.Op()
-	if err == nil && len(plan.Unaccepted) > 0 {
-		first := plan.Unaccepted[0]
-		s.Config.Logger.Warn("a repair takes a risk that its caller has not accepted", "run", first.Run, "risk", first.Kind, "why", first.Why, "risks", len(plan.Unaccepted))
-	}
-	return body, err
+	allowed := rightsToRun(ctx, s, m.Id, m.Number, core.Control)
+	plan, err := s.Config.Workflows.PlanReset(ctx, s.Config.Node.View, ask)
+	return plan, cmp.Or(allowed(), err)
 }
 
 // previewRepair tells what a retry or a reset would repeat.
@@ -164,7 +154,7 @@ func previewRepair(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1
 		}
 	case reset != nil:
 		if reset.Number, _, err = runToRepair(ctx, s, reset.Id, reset.Number); err == nil {
-			plan, err = planReset(s, reset)
+			plan, err = planReset(ctx, s, reset)
 		}
 	default:
 		err = event.Errorf(event.CodeInvalid, "retry, reset and bulk: one of them is needed")
@@ -172,12 +162,15 @@ func previewRepair(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1
 	if err != nil {
 		return nil, err
 	}
-	preview := &edriv1.RepairPreview{Repeats: plan.Repeats, Warnings: plan.Warnings, ChecksRisks: true}
+	preview := &edriv1.RepairPreview{Repeats: plan.Repeats, Warnings: plan.Warnings, ChecksRisks: true, Command: plan.Command, Unchecked: plan.Unchecked}
+	if plan.Refusal != nil {
+		preview.Refusal = event.AsError(plan.Refusal).Message
+	}
 	for _, risk := range plan.Risks {
 		preview.Risks = append(preview.Risks, riskMessage(risk))
 	}
-	for _, risk := range plan.Unaccepted {
-		preview.Warnings = append(preview.Warnings, risk.Why)
+	for _, pause := range plan.Pauses {
+		preview.Pauses = append(preview.Pauses, pauseMessage(pause))
 	}
 	for _, u := range plan.Undecided {
 		preview.Undecided = append(preview.Undecided, &edriv1.UndecidedWork{Name: u.Name, Why: u.Why, RepeatOnly: u.RepeatOnly})

@@ -336,9 +336,10 @@ func AddSkipped(to *workflows.SkippedRuns, more workflows.SkippedRuns) {
 	to.Number = cmp.Or(to.Number, more.Number)
 }
 
-// Selects reports whether the repair covers a failure with this state and group.
-func (b *Repair) Selects(state workflows.FailureState, group string) bool {
-	return b.Covers(state) && (b.Group == "" || b.Group == group)
+// Selects reports whether the repair covers a failure with this state and group. A retry also covers a run whose
+// compensation has failed after a cancel or a timeout.
+func (b *Repair) Selects(state workflows.FailureState, group string, failedCompensation bool) bool {
+	return (b.Covers(state) || !b.Dismiss && state.Ended() && failedCompensation) && (b.Group == "" || b.Group == group)
 }
 
 // IsTooLate reports whether a run has failed after the repair's start or cut-off. The stamp is that of the failure.

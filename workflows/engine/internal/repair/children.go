@@ -89,6 +89,8 @@ func (p *planner) retryChild(parent *rows.Run, open *openWork, o *operation, chi
 		case cut != 0:
 		case n.compensated:
 			return p.restartChild(parent, open, o, child, "has compensated")
+		case p.differs(child):
+			return k, nil
 		case len(doubtful) > 0 && p.ask.Accept&workflows.RiskRepeat != 0 && len(p.ask.Results) == 0 && !p.verdicts[child.Number].unheard:
 			return p.restartChild(parent, open, o, child, "did more work after its failure")
 		case len(doubtful) > 0:

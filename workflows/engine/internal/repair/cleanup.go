@@ -16,18 +16,17 @@ import (
 // A history does not say whether the work after a failure was a fallback, a refund or only a cleanup. So the user must
 // decide whether that work may run again.
 
-// confirm asks the user to confirm that some work may run again, unless Retry.Repeat already names the work. It adds a
-// risk to the plan, and lists the work in Plan.Undecided until the user accepts that risk.
+// confirm adds a risk to the plan, unless the user has allowed the work's repeat by naming it in Retry.Repeat.
 func (p *planner) confirm(kind workflows.Risks, r *rows.Run, name, why string) {
-	if !slices.Contains(p.ask.Repeat, name) && p.need(kind, r, "%s", why) != nil {
-		p.mustName(name, why)
+	if !slices.Contains(p.ask.Repeat, name) {
+		p.risk(kind, r, "%s", why)
 	}
 }
 
 // mustName adds work to Plan.Undecided, unless the user has allowed its repeat by naming it in Retry.Repeat.
 func (p *planner) mustName(name, why string) {
 	if !slices.Contains(p.ask.Repeat, name) {
-		p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: name, Why: why, RepeatOnly: true})
+		p.plan.addUndecided(Undecided{Name: name, Why: why, RepeatOnly: true})
 	}
 }
 
@@ -81,7 +80,7 @@ func (c *cleanup) leaveOut(open *openWork) {
 func (p *planner) chooseOrCutCleanup(r *rows.Run, n *ending, step string) (causes []failedWork, cut event.Revision, err error) {
 	causes, cut = p.choose(r, n, step)
 	doubtful, _ := n.causes(step)
-	if cut != 0 || n.compensated || len(doubtful) == 0 {
+	if cut != 0 || n.compensated || len(doubtful) == 0 || p.verdicts[r.Number].recorded.Pause != "" {
 		return causes, cut, nil
 	}
 	last := doubtful[len(doubtful)-1]

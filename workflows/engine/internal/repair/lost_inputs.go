@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -150,12 +149,4 @@ func (l *lostInputs) eachInput(r *rows.Run, f func(kind string, data []byte)) er
 		f(string(e.Kind), e.Data)
 	}
 	return pending.Err()
-}
-
-// refusePassedSignals refuses the retry of a run whose unread signals have gone to a later run, unless the user accepts
-// repeated work. The retry cannot leave these signals out, because they may be in the part of the history that it keeps.
-func (c *cutCheck) refusePassedSignals(count uint64) {
-	refusal := c.need(workflows.RiskRepeat, c.r, "run %s has passed %s to a later run, and could handle each a second time with new idempotency keys",
-		c.r.Name(), event.FormatCount(count, "unread signal", "unread signals"))
-	c.plan.Refusal = cmp.Or(c.plan.Refusal, refusal)
 }

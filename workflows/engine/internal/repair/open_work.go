@@ -205,7 +205,9 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	if o.sort == sortSpawn {
 		o.run = jsonread.NumberOf(data, "run")
 	}
-	o.unknown = o.unknown && kind == workflows.KindStepFailed && leavesDoubt(r.ErrorType)
+	// An error that a person has set does not say what the step has done.
+	byPerson := kind == workflows.KindStepResolved && r.ErrorType != "" && jsonread.Member(data, "kept").Kind == 0
+	o.unknown = o.unknown && (byPerson || leavesDoubt(r.ErrorType))
 	switch {
 	case o.closed, o.settled:
 	case r.Retries, r.Blocks, kind == workflows.KindTimerFired && o.sort != sortTimer: // another attempt follows

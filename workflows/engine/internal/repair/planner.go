@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -17,62 +19,6 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
-
-// Plan is a retry or a reset that is ready to be proposed.
-type Plan struct {
-	// Repeats has human-readable descriptions of the work that will be done again.
-	Repeats []string
-	// Undecided lists work that may already have taken effect. Before the retry, the user must either allow a repeat of
-	// this work or supply its result.
-	Undecided []Undecided
-	// Warnings describes problems that the retry or reset cannot prevent.
-	Warnings []string
-	// Risks lists all ways in which the plan could do harm, such as by repeating work. Unaccepted lists the risks that
-	// the user has not accepted.
-	Risks, Unaccepted []workflows.Risk
-
-	Summary Summary
-
-	Op      *runop.Reset
-	Refusal error // set if an unaccepted risk forbids the retry or reset
-}
-
-// Summary describes a retry in a form that the preview of a bulk repair can add up.
-type Summary struct {
-	Steps         []Step   // the steps that run again
-	StartsOver    bool     // the run itself starts from its beginning
-	Compensated   bool     // a run that starts over, which may be a child, has compensated
-	Compensations []string // the steps that have run as these compensations, if they are known
-}
-
-// Step is a step that a retry runs again.
-type Step struct {
-	Name  string
-	NewID bool // it gets a new effect id
-}
-
-// Undecided is a step or a child that may have taken effect.
-type Undecided struct {
-	Name string // the run id and the operation's sequence number, as RUN#SEQ
-	Why  string
-	// RepeatOnly is true if the user cannot supply a result for the work. Name is then a step's name or a run's id.
-	RepeatOnly bool
-}
-
-// Retry asks for the retry of a failed run, as edri.v1.RetryRun does.
-type Retry struct {
-	Run        string
-	Number     uint64 // 0 means the latest run with the id
-	Step, Note string
-	Repeat     []string
-	Results    map[string]string
-	// Preview is true if the plan is only displayed. The planner then skips the search for awaited events.
-	Preview bool
-	// Accept holds the kinds of risk that the user accepts, such as repeated work. If Strict is true, the retry is
-	// refused if it has any other risk.
-	Accept workflows.Risks
-	Strict bool
-}
 
 // trialTimeout is how long a plan waits for workers to replay histories.
 const trialTimeout = 5 * time.Second
@@ -83,33 +29,92 @@ type Query func(ctx context.Context, id string, number uint64, name string, inpu
 // Overlaps reports whether continuing a run would break the overlap policy of the run's schedule.
 type Overlaps func(v *core.View, id string, chain uint64) (bool, error)
 
-// PlanRetry plans the retry of a failed or paused run, on the leader. It returns check_failed if the run cannot be
-// retried.
-func PlanRetry(ctx context.Context, view func() *core.View, query Query, overlaps Overlaps, ask Retry) (Plan, error) {
+// Cluster is what the planner needs of the leader.
+type Cluster struct {
+	// View returns the current state. The planner closes each view before it calls Query.
+	View     func() *core.View
+	Query    Query
+	Overlaps Overlaps
+}
+
+// PlanRetry plans the retry of a failed or paused run, and passes it through the gate. It returns check_failed if the
+// run cannot be retried, whatever the user accepts.
+func (c Cluster) PlanRetry(ctx context.Context, ask Retry) (Plan, error) {
+	return c.plan(ctx, request{Retry: ask})
+}
+
+// PlanReset plans a reset, and passes it through the gate. It returns the same errors as ResetInfoOf.
+func (c Cluster) PlanReset(ctx context.Context, ask Reset) (Plan, error) {
+	return c.plan(ctx, ask.request())
+}
+
+// plan collects all facts of a repair. Accepting one fact can lead to another plan with further facts. So if facts are
+// open, it plans again as if the user had accepted them, and the refusal then names a command that works.
+func (c Cluster) plan(ctx context.Context, ask request) (Plan, error) {
 	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
 	defer cancel()
 	verdicts := map[uint64]verdict{}
+	var facts Plan
+	for needed, wider := ask, true; ; {
+		p, err := c.planWithTrials(ctx, needed, verdicts)
+		if err != nil {
+			return Plan{}, err
+		}
+		facts.addRisks(p.plan.Risks...)
+		facts.addUndecided(p.plan.Undecided...)
+		if needed, wider = needed.widened(&facts); wider {
+			continue
+		}
+		plan := p.done()
+		plan.Risks, plan.listed, plan.Undecided = facts.Risks, facts.listed, facts.Undecided
+		for i := range p.replays {
+			plan.addReplay(&p.replays[i], p.replays[i].ask(ctx, c.Query))
+		}
+		needed, _ = needed.widened(&plan)
+		plan.judge(ask, needed)
+		return plan, nil
+	}
+}
+
+// planWithTrials plans a repair, and asks workers which failures it can discard.
+func (c Cluster) planWithTrials(ctx context.Context, ask request, verdicts map[uint64]verdict) (*planner, error) {
 	for {
-		p := planner{v: view(), overlaps: overlaps, ask: ask, verdicts: verdicts, counts: map[string]int{}, compensations: map[call]bool{}}
-		err := p.planRetry()
+		p := newPlanner(c.View(), c.Overlaps, ask)
+		p.verdicts = verdicts
+		err := p.planRequest()
 		p.v.Close()
 		if len(p.trials) == 0 {
-			if err := cmp.Or(err, p.forbidden()); err != nil {
-				return Plan{}, err
-			}
-			return p.done(), nil
+			return p, err
 		}
-		for _, t := range p.trials { // The view is already closed, because it must not stay open during network calls.
-			answer, refusal, err := query(ctx, t.id, t.number, replayrules.TrialQuery, t.input)
-			verdicts[t.number] = verdict{fit: jsonread.NumberOf(answer, "fit"), unheard: err != nil || refusal != nil}
+		for _, t := range p.trials {
+			answer, refusal, err := c.Query(ctx, t.id, t.number, replayrules.TrialQuery, t.input)
+			v := verdict{fit: jsonread.NumberOf(answer, "fit"), unheard: err != nil || refusal != nil}
+			if v.fit == 0 && !v.unheard {
+				v.recorded = t.ask(ctx, c.Query)
+			}
+			verdicts[t.number] = v
 		}
 	}
 }
 
+// PlanUnchecked plans a repair from one view, and passes it through the gate without a replay.
+func (ask Reset) PlanUnchecked(v *core.View, overlaps Overlaps) (Plan, error) {
+	p := newPlanner(v, overlaps, ask.request())
+	err := p.planRequest()
+	return p.judgeUnchecked(), err
+}
+
+func (p *planner) judgeUnchecked() Plan {
+	plan := p.done()
+	plan.Unchecked = true
+	needed, _ := p.ask.widened(&plan)
+	plan.judge(p.ask, needed)
+	return plan
+}
+
 // trial asks a worker to replay a run and find out which failures a retry can discard; see replayrules.TrialQuery.
 type trial struct {
-	id     string
-	number uint64
+	replay // of the history up to the cut, with all its failures
 	input  []byte
 }
 
@@ -117,13 +122,15 @@ type trial struct {
 type verdict struct {
 	fit     uint64 // how many of the tested failures can be discarded, counted from the newest
 	unheard bool   // no worker has answered
+	// recorded is set if no failure can be discarded. It says whether the code fits the history with these failures.
+	recorded changes.Replayed
 }
 
 // planner plans a retry or reset from one consistent view of the state.
 type planner struct {
 	v        *core.View
 	overlaps Overlaps // nil if the plan only resumes a paused run
-	ask      Retry
+	ask      request
 	verdicts map[uint64]verdict // the results of workers' trial replays, by run number
 	trials   []trial            // replays that workers must still try; planning then starts again
 	counts   map[string]int     // how often each line of plan.Repeats occurs
@@ -132,13 +139,36 @@ type planner struct {
 	older    bool      // the run's id has had later runs
 	wentOn   *rows.Run // an ancestor that has continued without the run, or nil
 	plan     Plan
-	refusal  refusal
+	replays  []replay // the histories that the plan leaves
 
 	// compensations has the calls that are marked as compensations, in the runs that start over. The retry does not
 	// repeat them.
 	compensations map[call]bool
 
 	staysCanceled bool // the reset keeps the run's cancel; see failures.DelaysTimeout
+}
+
+func newPlanner(v *core.View, overlaps Overlaps, ask request) *planner {
+	return &planner{v: v, overlaps: overlaps, ask: ask, counts: map[string]int{}, compensations: map[call]bool{}}
+}
+
+func (p *planner) planRequest() error {
+	r, err := rows.FindRun(p.v, rows.Target{ID: []byte(p.ask.Run), Number: p.ask.Number})
+	if err != nil {
+		return err
+	}
+	last, err := rows.FindRun(p.v, rows.Target{ID: r.ID})
+	if err != nil {
+		return err
+	}
+	p.plan.run = string(r.ID)
+	if last.Number != r.Number || strings.Contains(p.plan.run, "/") {
+		p.plan.run = r.Name()
+	}
+	if p.ask.reset != nil {
+		return p.planWholeReset(r)
+	}
+	return p.planRetry(r, last)
 }
 
 // call identifies an operation by the number of its run and its sequence number.
@@ -163,46 +193,24 @@ func (p *planner) done() Plan {
 	if more := len(p.plan.Repeats) - most; more > 0 {
 		p.plan.Repeats = append(p.plan.Repeats[:most], fmt.Sprintf("and %d more", more))
 	}
-	p.plan.Unaccepted, _ = p.ask.Accept.Left(p.plan.Risks)
-	if p.plan.Op != nil {
+	if p.plan.op != nil {
 		for _, risk := range p.plan.Risks {
-			p.plan.Op.Accept |= risk.Kind & p.ask.Accept
+			p.plan.op.Accept |= risk.Kind & p.ask.accepted()
 		}
-	}
-	if p.ask.Strict || p.plan.Refusal != nil {
-		p.plan.Refusal = p.ask.Accept.Check(p.plan.Risks)
 	}
 	return p.plan
 }
 
-// Reset asks for the reset of a run, as edri.v1.ResetRun does.
-type Reset struct {
-	Run         string
-	Number      uint64 // 0 means the latest run with the id
-	Revision    event.Revision
-	DropSignals bool
-	Reason      string
-	// Accept holds the kinds of risk that the user accepts. If Strict is true, a reset with any other risk is refused.
-	// A reset always accepts that work is repeated (workflows.RiskRepeat).
-	Accept workflows.Risks
-	Strict bool
-}
-
-// PlanReset plans a reset. It returns the same errors as ResetInfoOf.
-func PlanReset(v *core.View, overlaps Overlaps, ask Reset) (Plan, error) {
-	p := planner{v: v, overlaps: overlaps, ask: Retry{Note: ask.Reason, Accept: ask.Accept | workflows.RiskRepeat, Strict: ask.Strict}, counts: map[string]int{}}
-	r, err := rows.FindRun(v, rows.Target{ID: []byte(ask.Run), Number: ask.Number})
-	if err != nil {
-		return Plan{}, err
-	}
-	if p.staysCanceled, err = failures.DelaysTimeout(func(key []byte) ([]byte, error) { return v.Get(rows.Table, key) }, r); err != nil {
-		return Plan{}, err
+// planWholeReset plans a reset that the user has asked for.
+func (p *planner) planWholeReset(r *rows.Run) (err error) {
+	if p.staysCanceled, err = failures.DelaysTimeout(func(key []byte) ([]byte, error) { return p.v.Get(rows.Table, key) }, r); err != nil {
+		return err
 	}
 	if p.staysCanceled {
 		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("run %s stays canceled, because a run that has timed out waits for it; it may end before it repeats any work", r.ID))
 	}
-	if err := p.planReset(r, ask.Revision, ask.DropSignals); err != nil {
-		return Plan{}, err
+	if err := p.planReset(r, p.ask.reset.Revision, p.ask.reset.DropSignals); err != nil {
+		return err
 	}
 	if r.Parent != 0 && r.Status == rows.StatusCompleted {
 		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("the parent of run %s keeps its first result, even if the new run fails or undoes that work", r.ID))
@@ -211,11 +219,11 @@ func PlanReset(v *core.View, overlaps Overlaps, ask Reset) (Plan, error) {
 	case event.CodeOf(err) == event.CodeCheckFailed:
 		p.risk(workflows.RiskReplaced, r, "%s", event.AsError(err).Message)
 	case err != nil:
-		return Plan{}, err
+		return err
 	case p.wentOn != nil:
 		p.risk(workflows.RiskReplaced, r, "%s", p.whyReplaced(r))
 	}
-	return p.done(), nil
+	return nil
 }
 
 // planReset plans a reset.
@@ -231,7 +239,7 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 	if o.Spawns, err = p.cutSpawns(r, revision); err != nil {
 		return err
 	}
-	p.plan.Op = o
+	p.plan.op = o
 	for _, work := range open.open() {
 		ended := func(child []byte) bool { return jsonread.NumberOf(child, "seq") == work.seq }
 		if !work.takesEffect() || p.compensations[call{r.Number, work.seq}] || slices.ContainsFunc(o.Children, ended) {
@@ -255,7 +263,10 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 	if r.Is(rows.FlagBusy) || r.Status != rows.StatusRunning && r.Status != rows.StatusCompleted {
 		p.repeats("any step that was under way and has no result yet")
 	}
-	return p.checkRisks(r, o, open, nil)
+	if err := p.checkRisks(r, o, open, nil); err != nil {
+		return err
+	}
+	return cmp.Or(noteDiscardedCalls(p.v, r, o, open), p.willReplay(r, o))
 }
 
 // ending analyzes the failures in a run's history up to the given revision, or in the whole history if that revision is

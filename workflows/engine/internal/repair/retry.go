@@ -2,46 +2,47 @@ package repair
 
 import (
 	"cmp"
-	"fmt"
+	"encoding/json"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
-	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
+	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
-func (p *planner) planRetry() error {
-	r, err := rows.FindRun(p.v, rows.Target{ID: []byte(p.ask.Run), Number: p.ask.Number})
-	if err != nil {
-		return err
-	}
+func (p *planner) planRetry(r, last *rows.Run) error {
 	if r.Status == rows.StatusRunning && r.Is(rows.FlagBlocked) {
-		return p.planPaused(r)
+		return cmp.Or(p.planPaused(r), p.willReplay(r, nil))
 	}
 	if r.Status == rows.StatusRunning && r.Is(rows.FlagPaused) {
 		return r.NeedsResume()
 	}
-	if err := p.checkRetry(r); err != nil {
+	if err := p.checkRetry(r, last); err != nil {
 		return err
 	}
 	n, err := p.ending(r, 0)
 	if err != nil {
 		return err
 	}
+	if r.Status != rows.StatusFailed {
+		return p.planCompensation(r, n)
+	}
 	causes, cut, err := p.chooseOrCutCleanup(r, n, p.ask.Step)
 	switch {
 	case err != nil:
 		return err
+	case cut == 0 && p.differs(r):
+		return nil
 	case cut == 0 && p.verdicts[r.Number].unheard:
 		return event.Errorf(event.CodeCheckFailed, "%s. If that work did not depend on the failure, retry while an up-to-date worker is connected",
 			event.AsError(notRetried(r.Name(), p.ask.Step, n.more)).Message)
@@ -53,7 +54,45 @@ func (p *planner) planRetry() error {
 	if cut == 0 {
 		return p.startOver(r, notRetried(r.Name(), p.ask.Step, n.more))
 	}
-	p.plan.Op, err = p.continueRun(r, n, causes, cut)
+	return p.planContinuation(r, n, causes, cut)
+}
+
+// differs adds a pause to the plan if no failure can be discarded only because the worker's code does not fit the
+// history at all. A deploy is no reason to start over, unless the user has asked for that.
+func (p *planner) differs(r *rows.Run) bool {
+	recorded := p.verdicts[r.Number].recorded
+	if recorded.Pause == "" || recorded.Risk != "" || p.ask.Accept&workflows.RiskRepeat != 0 {
+		return false
+	}
+	p.plan.addReplay(&replay{id: string(r.ID), workflow: string(r.Type)}, recorded)
+	return true
+}
+
+// planCompensation plans the retry of a run that was canceled or has timed out. The new run stays canceled, and repeats
+// only the compensation that has failed.
+func (p *planner) planCompensation(r *rows.Run, n *ending) error {
+	n.cuts = append(n.cuts, n.last)
+	_, sure := n.causes(p.ask.Step)
+	sure = slices.DeleteFunc(sure, func(f failedWork) bool { return f.revision <= n.cancel.before })
+	if len(sure) == 0 || n.cancel.before == 0 {
+		return notRetried(r.Name(), p.ask.Step, n.more)
+	}
+	return p.planContinuation(r, n, sure, n.cutAfter(sure[0].revision))
+}
+
+// HasFailedCompensation reports whether a run was canceled or has timed out, and one of its compensations has failed.
+// A retry repeats that compensation.
+func HasFailedCompensation(v *core.View, r *rows.Run) (bool, error) {
+	if r.Status != rows.StatusCanceled && r.Status != rows.StatusTimedOut {
+		return false, nil
+	}
+	left, err := rows.ParseUnfinished(v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, r.Number)))
+	return len(left.Only(unfinished.CompensationFailed)) > 0, err
+}
+
+// planContinuation plans the run that continues r from its failures.
+func (p *planner) planContinuation(r *rows.Run, n *ending, causes []failedWork, cut event.Revision) (err error) {
+	p.plan.op, err = p.continueRun(r, n, causes, cut)
 	for _, name := range slices.Sorted(maps.Keys(p.ask.Results)) {
 		if !slices.Contains(p.resolved, name) {
 			p.risk(workflows.RiskUnknown, r, "the result for %s belongs to no failed or doubtful work of run %s, so the work that it means could run again", name, r.ID)
@@ -62,13 +101,14 @@ func (p *planner) planRetry() error {
 	return err
 }
 
-// planPaused lists the failed steps that run again when a paused run is retried. The plan's Op stays nil.
+// planPaused lists the failed steps that run again when a paused run is retried. The plan has no operation.
 func (p *planner) planPaused(r *rows.Run) error {
 	if len(p.ask.Results) > 0 {
 		return event.Errorf(event.CodeCheckFailed, "run %s has not failed; give its step a result with 'edri workflow complete'", r.Name())
 	}
-	if why := failures.LastPause(p.v, r).Risk; why != "" {
-		p.risk(workflows.RiskRepeat, r, "%s (the run pauses again unless you accept this or deploy the earlier code)", why)
+	// Unless the user accepts it, only the replay can show whether the code still has this risk.
+	if why := failures.LastPause(p.v, r).Risk; why != "" && p.ask.Accept&workflows.RiskRepeat != 0 {
+		p.risk(workflows.RiskRepeat, r, "%s", why)
 	}
 	open, err := readOpenWork(p.v, r, r.History[len(r.History)-1].To, nil)
 	for _, o := range open.open() {
@@ -79,20 +119,25 @@ func (p *planner) planPaused(r *rows.Run) error {
 	return err
 }
 
-// PlanResume plans the resumption of a run. The plan is empty unless a failure has paused the run.
-func PlanResume(v *core.View, id string, number uint64) (Plan, error) {
+// CheckResume passes the resumption of a run through the gate. It allows any run that no failure has paused.
+func CheckResume(v *core.View, id string, number uint64) error {
 	r, err := rows.IfKnown(rows.FindRun(v, rows.Target{ID: []byte(id), Number: number}))
 	if r == nil || err != nil || r.Status != rows.StatusRunning || !r.Is(rows.FlagBlocked) {
-		return Plan{}, err
+		return err
 	}
-	p := planner{v: v, counts: map[string]int{}}
-	err = p.planPaused(r)
-	return p.plan, err
+	p := newPlanner(v, nil, request{Retry: Retry{Run: id, Number: number}})
+	if err := p.planRequest(); err != nil {
+		return err
+	}
+	return p.judgeUnchecked().Refusal
 }
 
-// checkRetry refuses a run that has not failed, or whose work another run has taken over.
-func (p *planner) checkRetry(r *rows.Run) error {
-	if r.Status != rows.StatusFailed {
+// checkRetry refuses a run that has no failure to retry, or whose work another run has taken over.
+func (p *planner) checkRetry(r, last *rows.Run) (err error) {
+	if p.staysCanceled, err = HasFailedCompensation(p.v, r); err != nil {
+		return err
+	}
+	if r.Status != rows.StatusFailed && !p.staysCanceled {
 		return event.Errorf(event.CodeCheckFailed, "run %s has not failed: it is %s", r.Name(), r.Status)
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.ask.Results)) {
@@ -100,16 +145,12 @@ func (p *planner) checkRetry(r *rows.Run) error {
 			return err
 		}
 	}
-	last, err := rows.FindRun(p.v, rows.Target{ID: r.ID})
-	if err != nil {
-		return err
-	}
 	switch {
 	case r.Next != 0:
 		err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.Name())
 	case last.Number != r.Number:
 		p.older = true
-		p.require(workflows.RiskReplaced, r, "run %s is not the last of its id, and a later run may have done its work", r.Name())
+		p.risk(workflows.RiskReplaced, r, "run %s is not the last of its id, and a later run may have done its work", r.Name())
 		if last.Status == rows.StatusRunning {
 			err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id: retry it when %s has ended", r.Name(), last.Name())
 		}
@@ -134,7 +175,10 @@ func (p *planner) choose(r *rows.Run, n *ending, step string) (causes []failedWo
 		if !known {
 			var input jsonwrite.Object
 			input.Number("cut", uint64(cut)).JSON("doubtful", history.NumberList(revisions(doubtful, cut))).JSON("sure", history.NumberList(revisions(others, cut)))
-			p.trials = append(p.trials, trial{string(r.ID), r.Number, input.Done()})
+			answers, _ := answersOf(p.v, r) // planner.willReplay reports an error.
+			encoded, _ := json.Marshal(answers)
+			asRecorded := changes.Repair{Cut: uint64(cut), Retry: true, Answers: answers}
+			p.trials = append(p.trials, trial{replay{id: string(r.ID), number: r.Number, repair: asRecorded}, input.JSON("answers", encoded).Done()})
 		}
 		if v.fit > 0 && v.fit <= uint64(len(doubtful)) {
 			return append(doubtful[len(doubtful)-int(v.fit):], others...), cut
@@ -201,142 +245,5 @@ func (p *planner) continueRun(r *rows.Run, n *ending, causes []failedWork, cut e
 	}
 	plan.Entries = open.later
 	slices.SortStableFunc(plan.Entries, func(a, b rows.Entry) int { return cmp.Compare(a.Time, b.Time) })
-	return o, p.checkRisks(r, o, open, n.cleanup.steps)
-}
-
-// continueOperation plans what a retry does with an unfinished operation, such as a timer. If the outcome is known, it
-// passes the outcome to the new run. If the operation can continue, the result says how. Otherwise the operation starts
-// again when the workflow's code asks for it.
-func (p *planner) continueOperation(r *rows.Run, open *openWork, o *operation) (runop.KeptWork, error) {
-	switch {
-	case o.settled && o.sort == sortWait:
-		return runop.KeptWork{Value: cmp.Or(jsonread.NumberOf(o.data, "after"), uint64(o.position))}, nil
-	case o.settled:
-	case o.sort == sortStep:
-		p.continueStep(r, open, o)
-	case o.position == 0: // An earlier reset requires the operation to be repeated.
-	case o.sort == sortTimer:
-		after, _ := time.ParseDuration(jsonread.TextIn(o.data, "for"))
-		due := rows.Later(o.time.UnixNano(), max(int64(after), 0))
-		if due > time.Now().UnixNano() {
-			return runop.KeptWork{Mode: runop.KeptTimer, Value: uint64(due)}, nil
-		}
-		open.settle(o, due, workflows.KindTimerFired, history.SeqData(o.seq))
-	case o.sort == sortWait:
-		return p.continueWait(r, open, o)
-	case o.sort == sortChild:
-		return p.continueChild(r, open, o)
-	case o.sort == sortRequest && r.Key.IsZero():
-		p.repeats("request %s; an answer from before the cluster's upgrade does not count", o.name)
-	case o.sort == sortRequest:
-		p.repeats("request %s, with the same effect id, unless it has been answered", o.name)
-		p.runsAgain(o.name, false)
-	case o.failed:
-		p.repeats("%s %s, which was refused", o.sort, o.name)
-	default: // The send succeeded, but an older release did not record the outcome.
-		open.settle(o, o.time.UnixNano(), workflows.KindSendCompleted, history.SeqData(o.seq))
-	}
-	return runop.KeptWork{}, nil
-}
-
-func (p *planner) continueStep(r *rows.Run, open *openWork, o *operation) {
-	if o.unknown || o.failed && p.hasResult(r, o) {
-		why := fmt.Sprintf("step %s runs at most once, and may have taken effect", o.name)
-		result, repeat := p.decide(r, o, why)
-		if result != nil {
-			var data jsonwrite.Object
-			data.Number("seq", o.seq).String("name", o.name).JSON("result", result).String("reason", p.ask.Note)
-			open.settle(o, r.Ended, workflows.KindStepResolved, data.Done())
-		}
-		if !repeat {
-			return
-		}
-	} else if o.once && !p.names(r, o) {
-		p.risk(workflows.RiskRepeat, r, "the step %s is meant to run at most once, and would run again, although its failed attempt may have taken effect", o.name)
-	}
-	p.repeats("step %s, with the same effect id", o.name)
-	p.runsAgain(o.name, false)
-}
-
-// decide returns the user's decision about work that may have taken effect: a result, or a repeat. Without a decision,
-// it lists the work as undecided.
-func (p *planner) decide(r *rows.Run, o *operation, why string) (result []byte, repeat bool) {
-	exact := fmt.Sprintf("%s#%d", r.ID, o.seq)
-	for _, name := range [...]string{exact, o.name} {
-		if result, ok := p.ask.Results[name]; ok {
-			p.resolved = append(p.resolved, name)
-			return []byte(cmp.Or(result, "null")), false
-		}
-		if p.repeatsByName(name, o) {
-			return nil, true
-		}
-	}
-	p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: exact, Why: why})
-	return nil, false
-}
-
-// hasResult reports whether the person has given a result for the work.
-func (p *planner) hasResult(r *rows.Run, o *operation) bool {
-	_, exact := p.ask.Results[fmt.Sprintf("%s#%d", r.ID, o.seq)]
-	_, named := p.ask.Results[o.name]
-	return exact || named
-}
-
-// names reports whether the user has listed the operation in Retry.Repeat, to have it run again.
-func (p *planner) names(r *rows.Run, o *operation) bool {
-	return p.repeatsByName(fmt.Sprintf("%s#%d", r.ID, o.seq), o) || p.repeatsByName(o.name, o)
-}
-
-func (p *planner) repeatsByName(name string, o *operation) bool {
-	return slices.Contains(p.ask.Repeat, name) || name == p.ask.Step && o.failed && p.depth == 0
-}
-
-// continueWait plans the retry for a run's unfinished wait for an event. It searches the journal for that event now, so
-// that the new run gets events and timers in time order.
-func (p *planner) continueWait(r *rows.Run, open *openWork, o *operation) (runop.KeptWork, error) {
-	after := cmp.Or(jsonread.NumberOf(o.data, "after"), uint64(o.position))
-	if p.ask.Preview {
-		return runop.KeptWork{Mode: runop.KeptWait, Value: after}, nil
-	}
-	found, after, err := p.searchAwaited(r, o, after)
-	if found != nil {
-		open.settle(o, found.Stamp, workflows.KindEvent, waits.ReceivedEntry(o.seq, found.Appended(), found.Data, found.Failed))
-	}
-	return runop.KeptWork{Mode: runop.KeptWait, Value: after}, err
-}
-
-// searchAwaited returns the first event after a position that a wait selects, or nil. It also returns the position up to
-// which the journal has no such event.
-func (p *planner) searchAwaited(r *rows.Run, o *operation, after uint64) (*waits.Finding, uint64, error) {
-	a := waits.Awaited{Filter: jsonread.Member(o.data, "filter").Raw, Match: jsonread.Member(o.data, "match").Raw, Prefix: []byte(jsonread.TextIn(o.data, "stream_prefix"))}
-	typ, end := jsonread.TextIn(o.data, "type"), uint64(p.v.Journal().Last())
-	for after < end && typ != "" {
-		found := waits.Finding{Number: r.Number, Through: end}
-		query, selects, err := found.SearchFor(typ, &a, event.Position(after))
-		if err == nil {
-			err = found.Find(p.v, query, selects)
-		}
-		if err != nil {
-			return nil, after, err
-		}
-		if len(found.Data)+len(found.Failed) > 0 {
-			return &found, after, nil
-		}
-		after = found.Through
-	}
-	return nil, after, nil
-}
-
-// warnOfWaits warns that the other concurrent branches of the run's code may have missed events since the failure; see
-// ../waits/retry.go.
-func (p *planner) warnOfWaits(r *rows.Run, n *ending, open *openWork) {
-	// A step that was still running has no event of its own. The history has only its id.
-	unrecorded := uint64(len(open.ops)) < n.cancel.asked
-	other := slices.ContainsFunc(open.open(), func(o *operation) bool {
-		return !o.failed && (len(n.cleanup.steps) == 0 || o.seq <= n.cleanup.asked)
-	})
-	if len(p.plan.Warnings) == 0 && (unrecorded || other) {
-		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("the other work of run %s has stood still since the failure; "+
-			"if it comes to a new wait for an event that names no position, send that event again if it came meanwhile", r.ID))
-	}
+	return o, cmp.Or(p.checkRisks(r, o, open, n.cleanup.steps), p.willReplay(r, o))
 }

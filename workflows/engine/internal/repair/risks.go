@@ -41,22 +41,9 @@ var harmless = map[string]bool{
 	workflows.KindCancelRequested: true, workflows.KindTerminated: true,
 }
 
-// maxRisks bounds the risks of one kind in a plan.
-const maxRisks = 50
-
-// risk adds a warning about possible harm to Plan.Risks. Such a risk prevents the retry or reset only if the user has
-// set Strict.
-func (p *planner) risk(kind workflows.Risks, r *rows.Run, format string, args ...any) workflows.Risk {
-	risk := workflows.Risk{Kind: kind, Run: string(r.ID), Why: fmt.Sprintf(format, args...)}
-	if alike, _ := (^kind).Left(p.plan.Risks); len(alike) < maxRisks && !slices.Contains(alike, risk) {
-		p.plan.Risks = append(p.plan.Risks, risk)
-	}
-	return risk
-}
-
-// need adds a risk to the plan, and returns an error unless the user has accepted this kind of risk.
-func (p *planner) need(kind workflows.Risks, r *rows.Run, format string, args ...any) error {
-	return p.ask.Accept.Check([]workflows.Risk{p.risk(kind, r, format, args...)})
+// risk adds a possible harm to Plan.Risks.
+func (p *planner) risk(kind workflows.Risks, r *rows.Run, format string, args ...any) {
+	p.plan.addRisks(workflows.Risk{Kind: kind, Run: string(r.ID), Why: fmt.Sprintf(format, args...)})
 }
 
 // cutCheck finds the risks of discarding the end of one run's history in a retry or reset.
@@ -77,9 +64,7 @@ type cutCheck struct {
 	stop     string
 	asked    uint64
 	reaction bool // new work has followed that failure or cancel
-	// keptErrors holds the error messages in the part of the history that is kept. keptCancel is true if that part has
-	// a cancel.
-	keptErrors []string
+	// keptCancel is true if the part of the history that is kept has a cancel.
 	keptCancel bool
 	cutCancel  bool
 	end        []byte // the data of the run's last event, if its code has ended it
@@ -113,7 +98,8 @@ func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, clean
 	seen.Older = p.older && p.depth == 0
 	op.Decisions = seen
 	if op.Retry == nil {
-		if err := cmp.Or(c.checkUndone(), c.checkUncompensated(), c.checkRepeats()); err != nil {
+		c.checkUncompensated()
+		if err := cmp.Or(c.checkUndone(), c.checkRepeats()); err != nil {
 			return err
 		}
 	}
@@ -125,7 +111,7 @@ func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, clean
 	}
 	carriesCancel := p.staysCanceled || c.keptCancel || op.Retry != nil && op.Retry.Flags&runop.PlanCanceling != 0
 	if c.cutCancel && !carriesCancel { // after an earlier reset, only the history knows the cancel
-		p.riskCancel(r)
+		p.riskEnd(r, workflows.FactCanceled)
 	}
 	return cmp.Or(p.checkDecisions(r, carriesCancel), p.checkOverlap(r))
 }
@@ -167,7 +153,9 @@ func (c *cutCheck) add(at event.Revision, e *event.Event) error {
 			c.updates[i].answerIsKept = c.updates[i].answerIsKept || kept && c.updates[i].id == id
 		}
 	case kind == workflows.KindUnhandled && c.older && jsonread.TextIn(e.Data, "kind") == workflows.UnhandledPassed:
-		c.refusePassedSignals(jsonread.NumberOf(jsonread.Member(e.Data, "data").Raw, "count"))
+		// The retry cannot leave these signals out, because they may be in the part of the history that it keeps.
+		passed := event.FormatCount(jsonread.NumberOf(jsonread.Member(e.Data, "data").Raw, "count"), "unread signal", "unread signals")
+		c.risk(workflows.RiskRepeat, c.r, "run %s has passed %s to a later run, and could handle each a second time with new idempotency keys", c.r.Name(), passed)
 	case harmless[kind]:
 	case outcomes[kind], openings[kind] != "":
 		c.addWork(at, kind, e.Data, kept)
@@ -205,8 +193,6 @@ func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept boo
 	failed := isFailure(kind, &record, data) && !(kept && c.open.forgotten[at])
 	done := outcomes[kind] && kind != workflows.KindStepFailed && !isFailure(kind, &record, data)
 	switch {
-	case kept && failed:
-		c.keptErrors = append(c.keptErrors, jsonread.TextIn(jsonread.Member(data, "error").Raw, "message"))
 	case kept && done && kind != workflows.KindEvent:
 		c.finished = work
 	case kept:
@@ -246,16 +232,11 @@ func (c *cutCheck) checkUndone() error {
 	}
 	const why = "run %s would keep its work up to the %s as done, although %s may have undone it"
 	compensated := jsonread.Member(c.end, "compensated").Kind != 0
-	// If the reset keeps the error with which the run has ended, the new run will probably fail in the same way.
-	message := jsonread.TextIn(jsonread.Member(c.end, "error").Raw, "message")
-	endsAgain := !c.reaction && slices.ContainsFunc(c.keptErrors, func(kept string) bool { return kept != "" && strings.Contains(message, kept) })
 	// The history records a compensation only when the code ends the run. Until then, only the run's stored list of
 	// unfinished work shows the compensation.
 	owed, err := rows.ParseUnfinished(c.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, c.r.Number)))
 	switch {
-	case compensated && !endsAgain:
-		c.plan.Refusal = cmp.Or(c.plan.Refusal, c.need(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "a compensation"))
-	case c.reaction:
+	case c.reaction && !compensated:
 		c.risk(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "the work after "+c.stop)
 	case compensated, len(owed.Only(unfinished.Compensating)) > 0:
 		c.risk(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "a compensation")
@@ -264,40 +245,38 @@ func (c *cutCheck) checkUndone() error {
 }
 
 // checkUncompensated adds a risk if a reset discards work of a run that stays canceled. The new run may end before it
-// registers the compensation of that work. If the run already owes compensations, the reset is refused.
-func (c *cutCheck) checkUncompensated() error {
-	if !c.staysCanceled {
-		return nil
-	}
-	const why = "run %s would stay canceled and forget the %s, which may then never be compensated; resume the run, or reset it to a later point"
-	left, err := rows.ParseUnfinished(c.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, c.r.Number)))
+// registers the compensation of that work.
+func (c *cutCheck) checkUncompensated() {
 	for _, o := range c.open.open() {
-		switch {
-		case c.carried[o.seq], c.undoes[o.seq], !o.takesEffect():
-		case len(left.Only(unfinished.CompensationOwed)) > 0:
-			c.plan.Refusal = cmp.Or(c.plan.Refusal, c.need(workflows.RiskUndone, c.r, why, c.r.ID, o))
-		default:
-			c.risk(workflows.RiskUndone, c.r, why, c.r.ID, o)
+		if c.staysCanceled && !c.carried[o.seq] && !c.undoes[o.seq] && o.takesEffect() {
+			c.risk(workflows.RiskUndone, c.r, "run %s would stay canceled and forget the %s, which may then never be compensated; "+
+				"resume the run, or reset it to a later point", c.r.ID, o)
 		}
 	}
-	return err
 }
 
-// checkRepeats lists the work that a reset begins again.
+// checkRepeats lists the work that a reset begins again. If the run starts over, planner.startOver has listed it.
 func (c *cutCheck) checkRepeats() error {
+	if c.ask.reset == nil {
+		return nil
+	}
+	var work begunWork
 	for _, o := range c.open.open() {
 		if c.carried[o.seq] || !o.takesEffect() {
 			continue
 		}
-		if !c.compensations[call{c.r.Number, o.seq}] {
-			risk := c.risk(workflows.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
-			if o.sort == sortStep && slices.Contains(c.refusal.steps, o.name) {
-				c.refusal.implied = append(c.refusal.implied, risk)
-			}
-		}
-		if err := c.readStarted(c.r, o, new(begunWork)); err != nil {
+		c.noteBegun(c.r, o, &work)
+		before := len(work.repeated)
+		if err := c.readStarted(c.r, o, &work); err != nil {
 			return err
 		}
+		c.risk(workflows.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
+		for _, name := range work.repeated[before:] {
+			c.repeats("step %s of the %s", name, o)
+		}
+	}
+	for _, name := range work.once {
+		c.mustName(name, fmt.Sprintf("step %s runs at most once, and may have taken effect", name))
 	}
 	return nil
 }
@@ -315,15 +294,17 @@ func (p *planner) checkDecisions(r *rows.Run, cancelIsFine bool) error {
 	case dismissed:
 		p.risk(workflows.RiskDecided, r, "a person has dismissed run %s, and its work would be done nevertheless", r.ID)
 	case r.Status == rows.StatusTerminated && reason != history.ParentEnded && r.Next == 0:
-		p.risk(workflows.RiskDecided, r, "run %s was terminated, and its work would be done nevertheless", r.ID)
+		p.riskEnd(r, workflows.FactTerminated)
 	case (r.Is(rows.FlagCanceling) || r.Status == rows.StatusCanceled) && !cancelIsFine:
-		p.riskCancel(r)
+		p.riskEnd(r, workflows.FactCanceled)
 	}
 	return err
 }
 
-func (p *planner) riskCancel(r *rows.Run) {
-	p.risk(workflows.RiskDecided, r, "run %s was canceled, and its work would be done nevertheless", r.ID)
+// riskEnd adds the risk that the repair overrides a cancel or a termination.
+func (p *planner) riskEnd(r *rows.Run, fact string) {
+	why := fmt.Sprintf("run %s was %s, and its work would be done nevertheless", r.ID, fact)
+	p.plan.addRisks(workflows.Risk{Kind: workflows.RiskDecided, Run: string(r.ID), Why: why, Fact: fact})
 }
 
 // checkChildDecisions adds a risk if the parent's retry or reset revives a child that a person has dismissed,
@@ -343,7 +324,7 @@ func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
 	byPolicy := reason == history.ParentEnded || reason == history.ParentReset || cancel == nil && runop.CancelsOnClose(closePolicyOf(o))
 	byCode := o.cancelAt != 0 && (cancel == nil || o.cancelAt < cancel.Position)
 	if cancel != nil && !byPolicy && !byCode {
-		p.riskCancel(child)
+		p.riskEnd(child, workflows.FactCanceled)
 	}
 	return p.checkDecisions(child, byPolicy || byCode)
 }

@@ -19,18 +19,13 @@ import (
 // so cannot continue from the failure.
 func (p *planner) startOver(r *rows.Run, cannotContinue error) error {
 	p.plan.Summary.StartsOver = true
-	work := &begunWork{forRetry: true}
+	work := new(begunWork)
 	if _, err := p.readBegun(r, work); err != nil {
 		return err
 	}
-	steps := work.repeated
-	if p.ask.Accept&workflows.RiskRepeat == 0 {
-		if !r.Marked(rows.MarkRules7) { // The released suite of package workflowstest compares the refusal.
-			steps = work.steps
-		}
-		p.refusal.preface, p.refusal.steps = event.AsError(cannotContinue).Message+". In a retry, ", steps
-	}
-	p.require(workflows.RiskRepeat, r, "run %s can only start over, so %s", r.ID, steps) // explain.StartsOver looks for these words
+	p.plan.preface = event.AsError(cannotContinue).Message + ". In a retry, "
+	why := fmt.Sprintf("run %s can only start over, so %s", r.ID, work.repeated)
+	p.plan.addRisks(workflows.Risk{Kind: workflows.RiskRepeat, Run: string(r.ID), Why: why, Fact: workflows.FactStartsOver})
 	for _, name := range work.once {
 		p.mustName(name, fmt.Sprintf("run %s would start over, but its step %s runs at most once, and may have taken effect", r.ID, name))
 	}
@@ -40,7 +35,7 @@ func (p *planner) startOver(r *rows.Run, cannotContinue error) error {
 // restartChild plans to start a child again from its beginning. If that could repeat an at-most-once step, the user
 // must decide.
 func (p *planner) restartChild(parent *rows.Run, open *openWork, o *operation, child *rows.Run, because string) (runop.KeptWork, error) {
-	work := begunWork{forRetry: true}
+	var work begunWork
 	if err := p.readChild(parent, o, &work); err != nil {
 		return runop.KeptWork{}, err
 	}
@@ -56,34 +51,28 @@ func (p *planner) restartChild(parent *rows.Run, open *openWork, o *operation, c
 
 // begunWork collects the steps that a run and its descendants have started.
 type begunWork struct {
-	steps    stepNames
 	repeated stepNames       // the steps that are not compensations
 	once     []string        // at-most-once steps that the user has not allowed to run again
 	read     map[uint64]bool // the runs that were already read
-	// forRetry is false in a reset, which is meant to repeat work.
-	forRetry bool
 }
 
-func (w *begunWork) add(o *operation, named []string, isCompensation bool) {
-	w.steps = w.steps.with(o)
-	if !isCompensation {
-		w.repeated = w.repeated.with(o)
+// noteBegun adds an operation of r that starts again with a new effect id.
+func (p *planner) noteBegun(r *rows.Run, o *operation, w *begunWork) {
+	if o.sort == sortStep && !p.compensations[call{r.Number, o.seq}] && !slices.Contains(w.repeated, o.name) {
+		w.repeated = append(w.repeated, o.name)
 	}
-	if (o.unknown || o.once && o.succeeded) && !slices.Contains(named, o.name) && !slices.Contains(w.once, o.name) {
+	if p.ask.reset != nil && (o.sort == sortStep || o.sort == sortRequest) {
+		p.runsAgain(o.name, true)
+	}
+	// In a retry, the risk of starting over covers a step that has failed with its own error.
+	ownErrorCounts := p.ask.reset != nil && p.ask.Accept&workflows.RiskRepeat == 0
+	if o.once && (o.unknown || o.succeeded || ownErrorCounts) && !p.names(r, o) && !slices.Contains(w.once, o.name) {
 		w.once = append(w.once, o.name)
 	}
 }
 
-// stepNames has the names of the first few steps that a run has started.
+// stepNames has the names of the steps that a run has started.
 type stepNames []string
-
-func (s stepNames) with(o *operation) stepNames {
-	const most = 5
-	if o.sort == sortStep && len(s) < most && !slices.Contains(s, o.name) {
-		return append(s, o.name)
-	}
-	return s
-}
 
 func (s stepNames) String() string {
 	switch len(s) {
@@ -92,7 +81,7 @@ func (s stepNames) String() string {
 	case 1:
 		return "the step " + s[0] + " would run again with a new idempotency key"
 	}
-	return "steps such as " + strings.Join(s, ", ") + " could run again with new idempotency keys"
+	return "the steps " + strings.Join(s, ", ") + " would run again with new idempotency keys"
 }
 
 // readBegun collects the steps that r and its descendants have started. It returns the number of r's predecessor in a
@@ -102,13 +91,13 @@ func (p *planner) readBegun(r *rows.Run, work *begunWork) (before uint64, _ erro
 	if err != nil {
 		return 0, err
 	}
-	if work.forRetry {
+	if p.ask.reset == nil {
 		if err := p.noteStartOver(r, all); err != nil {
 			return 0, err
 		}
 	}
 	for _, o := range all.sorted() {
-		work.add(o, p.ask.Repeat, p.compensations[call{r.Number, o.seq}])
+		p.noteBegun(r, o, work)
 		if err := p.readStarted(r, o, work); err != nil {
 			return 0, err
 		}
@@ -140,6 +129,9 @@ func (p *planner) readChild(parent *rows.Run, o *operation, work *begunWork) err
 	if err := p.checkChildDecisions(o, child); err != nil {
 		return err
 	}
+	if closePolicyOf(o) == runop.CloseAbandon {
+		p.checkNotOpen(child)
+	}
 	return p.readChain(parent, child.Number, work)
 }
 
@@ -153,6 +145,7 @@ func (p *planner) readSpawn(maker *rows.Run, o *operation, work *begunWork) erro
 		r, err = rows.IfKnown(rows.ViewRun(p.v, last))
 	}
 	if r != nil {
+		p.checkNotOpen(r)
 		err = p.checkDecisions(r, false)
 	}
 	return cmp.Or(err, p.readChain(maker, last, work))
@@ -171,8 +164,8 @@ func (p *planner) readChain(maker *rows.Run, number uint64, work *begunWork) err
 			p.risk(workflows.RiskUnknown, maker, "run %s has started a run that is forgotten, and would repeat work that is no longer known", maker.ID)
 			return err
 		}
-		if r.Status == rows.StatusRunning && maker.Status != rows.StatusRunning && !r.Is(rows.FlagCanceling) && work.forRetry {
-			p.risk(workflows.RiskReplaced, r, "run %s still runs, and its remaining work could be done twice", r.ID)
+		if r.Status == rows.StatusRunning && maker.Status != rows.StatusRunning && !r.Is(rows.FlagCanceling) && p.ask.reset == nil {
+			p.checkNotOpen(r)
 		}
 		if r.Status == rows.StatusContinued { // A continued run passes a cancel to its successor, but not a dismissal.
 			if err := p.checkDecisions(r, true); err != nil {
@@ -184,4 +177,12 @@ func (p *planner) readChain(maker *rows.Run, number uint64, work *begunWork) err
 		}
 	}
 	return nil
+}
+
+// checkNotOpen adds a risk if a run that starts over elsewhere is still open. A run that is being canceled counts too,
+// because its code decides when it ends.
+func (p *planner) checkNotOpen(r *rows.Run) {
+	if r.Status == rows.StatusRunning {
+		p.risk(workflows.RiskReplaced, r, "run %s still runs, and its remaining work could be done twice", r.ID)
+	}
 }

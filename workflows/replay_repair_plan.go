@@ -1,0 +1,171 @@
+package workflows
+
+import (
+	"encoding/json"
+	"iter"
+	"slices"
+	"sort"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/changes"
+	"github.com/edri-io/edri/workflows/internal/errortext"
+)
+
+// Before the cluster retries or resets a run, it lets a worker replay the history that the repair would leave. These
+// replays start no work.
+
+// maxAnswerRounds limits how often a replay applies stored answers and begins again.
+const maxAnswerRounds = 10
+
+// trial is the input of replayrules.TrialQuery.
+type trial struct {
+	Cut      uint64           `json:"cut"`
+	Doubtful []uint64         `json:"doubtful"`
+	Sure     []uint64         `json:"sure"`
+	Answers  []changes.Answer `json:"answers"`
+}
+
+// answerTrial answers replayrules.TrialQuery. A retry discards failures from the history, and the workflow's code must
+// still match the remaining events. The answer is the number of failures that can be discarded, counted from the end of
+// trial.Doubtful.
+func (h *host) answerTrial(def *definition, run Run, input json.RawMessage) (json.RawMessage, *Error) {
+	var t trial
+	if err := json.Unmarshal(input, &t); err != nil {
+		return nil, undecodable("input of a trial", err)
+	}
+	var failed error
+	first := sort.Search(len(t.Doubtful), func(i int) bool {
+		r := changes.Repair{Cut: t.Cut, Failures: slices.Concat(t.Doubtful[i:], t.Sure), Retry: true, Answers: t.Answers}
+		halt, err := h.replayRepair(def, run, &r, nil, false)
+		if halt != nil && len(t.Answers) > 0 {
+			halt, err = h.replayAnswered(def, run, &r)
+		}
+		if err != nil {
+			failed = err
+		}
+		return halt == nil && err == nil
+	})
+	return mustMarshal(map[string]int{"fit": len(t.Doubtful) - first}), toError(failed)
+}
+
+// answerRepair answers replayrules.RepairQuery.
+func (h *host) answerRepair(def *definition, run Run, q *Query) (json.RawMessage, *Error) {
+	var r changes.Repair
+	if err := json.Unmarshal(q.Input, &r); err != nil {
+		return nil, undecodable("input of a repair's replay", err)
+	}
+	if r.Cut == 0 {
+		for _, e := range q.Entries {
+			r.Inputs = append(r.Inputs, changes.Input{Kind: e.Kind, Data: e.Data})
+		}
+	}
+	halt, err := h.replayAnswered(def, run, &r)
+	if err != nil {
+		return nil, toError(err)
+	}
+	result := changes.Replayed{Done: halt == nil || halt.reason != reasonStuck} // a busy worker can seem stuck
+	if halt != nil {
+		result.Pause = errortext.Cut(halt.err.Error(), maxMessage)
+		if d, ok := halt.details.(*Divergence); ok {
+			result.Pause = "the code asks for " + d.Asked + ", but the history has " + d.Recorded
+			result.Risk = d.Risk
+			if d.question != nil {
+				result.Calls = d.question.calls
+			}
+		}
+	}
+	return mustMarshal(result), nil
+}
+
+// replayAnswered replays a repair, and applies the stored answers as the cluster would. It returns the fault that would
+// pause the run, or nil.
+func (h *host) replayAnswered(def *definition, run Run, r *changes.Repair) (*fault, error) {
+	var answered []changes.Answered
+	for {
+		halt, err := h.replayRepair(def, run, r, answered, true)
+		if halt == nil || len(answered) == maxAnswerRounds {
+			return nil, err
+		}
+		d, ok := halt.details.(*Divergence)
+		if !ok || d.question == nil {
+			return halt, nil
+		}
+		decided, ok := changes.Decide(d.question.calls, r.Answers)
+		if !ok {
+			return halt, nil
+		}
+		answered = append(answered, decided)
+	}
+}
+
+// replayRepair replays a repair once. With comparesCalls, it also finds the unfinished calls that the code has changed.
+func (h *host) replayRepair(def *definition, run Run, r *changes.Repair, answered []changes.Answered, comparesCalls bool) (*fault, error) {
+	history := h.repairedHistory(run, r, answered)
+	if r.Cut != 0 {
+		run.Advance = 0
+	}
+	m := newMachine(def, run, h.cfg.StuckAfter)
+	m.inputs.protection.on = comparesCalls
+	h.countWhileStuck(m)
+	defer h.closeMachine(m)
+	now := h.clock.Now()
+	if err := m.readRepairs(history); err != nil {
+		return nil, err
+	}
+	if err := m.replayAll(history, now); err != nil {
+		return nil, err
+	}
+	if len(r.Inputs) > 0 {
+		entries := make([]Entry, len(r.Inputs))
+		for i, in := range r.Inputs {
+			entries[i] = Entry{Kind: in.Kind, Time: now, Data: in.Data}
+		}
+		m.previewEntries(entries, now)
+	}
+	if !m.halted() {
+		m.callLeft(now)
+	}
+	return m.halt, nil
+}
+
+// repairedHistory yields the history that a run would have after a repair and after some answers.
+func (h *host) repairedHistory(run Run, r *changes.Repair, answered []changes.Answered) iter.Seq2[event.Recorded, error] {
+	last, now := run.History[len(run.History)-1].To, h.clock.Now()
+	var added []event.Recorded
+	add := func(kind string, data []byte) {
+		e := event.Recorded{Revision: last + event.Revision(len(added)) + 1}
+		e.Type, e.Time, e.Data = HistoryPrefix+kind, now, data
+		added = append(added, e)
+	}
+	if r.Cut != 0 {
+		last = event.Revision(r.Cut)
+		reset := ResetRecord{Revision: last, Retry: r.Retry}
+		for _, failure := range r.Failures {
+			reset.Failures = append(reset.Failures, event.Revision(failure))
+		}
+		for _, in := range r.Inputs {
+			if in.Kind == KindChildCompleted && !r.Retry {
+				reset.Children = append(reset.Children, identityOf(in.Data).Seq)
+			}
+		}
+		add(KindReset, mustMarshal(reset))
+	}
+	for _, a := range answered {
+		add(KindChangesAnswered, a.Encode())
+	}
+	return func(yield func(event.Recorded, error) bool) {
+		for e, err := range h.cluster.History(h.base, run.ID, run.History) {
+			if e.Revision > last {
+				break
+			}
+			if !yield(e, err) {
+				return
+			}
+		}
+		for _, e := range added {
+			if !yield(e, nil) {
+				return
+			}
+		}
+	}
+}
