@@ -89,7 +89,7 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 	if err != nil || r.Form != rows.FormHashed {
 		return err
 	}
-	work, err := d.effectKeys.OfWork(r, out.Record, h, c)
+	work, err := d.effectKeys.OfWork(q.Config.Name, r, out.Record, h, c)
 	if err != nil || work == "" {
 		return err
 	}

@@ -273,4 +273,9 @@ const (
 	GraceNeedsNoAnswer = 8
 	// InheritedAttempts lets a Go worker record the start, or the loss, of a step whose limit of attempts Step.With has kept.
 	InheritedAttempts = 8
+	// UnfinishedStays leaves a run's unfinished work with that run, unless a retry, or a reset that discards only
+	// compensations, replaces it. A child that is terminated before its first commit lists no open call.
+	UnfinishedStays = 8
+	// SharedRequestIDs marks a new call, so that it keeps its effect id if its handler moves to a linked cluster.
+	SharedRequestIDs = 8
 )

@@ -43,6 +43,12 @@ func DeliveryOfCall(cluster event.Epoch, key, call Hash) Hash {
 	return Sum("delivery of call", cluster, key[:], call[:])
 }
 
+// SharedDeliveryOfCall is DeliveryOfCall for the subscriptions with a name in all clusters. The cluster is the one in
+// which the call has begun.
+func SharedDeliveryOfCall(cluster event.Epoch, subscription string, call Hash) Hash {
+	return Sum("shared delivery of call", cluster, []byte(subscription), call[:])
+}
+
 // Counted returns the number that stands for the generation in ids which end with a position. The epoch is
 // that of the position.
 func Counted(cluster event.Epoch, key Hash, epoch event.Epoch) uint64 {

@@ -2,6 +2,7 @@ package effectid
 
 import (
 	"bytes"
+	"cmp"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
@@ -55,7 +56,10 @@ func beginsWithHash(id []byte, next byte) bool {
 //
 // The event may be the request itself, or an event that the request caused (see workID). For any other event the result
 // is "". The record of the request's attempts (c) may be nil.
-func (k *Keys) OfWork(r rows.Recipe, rec *log.Record, h *event.Header, c *rows.Call) (string, error) {
+func (k *Keys) OfWork(subscription string, r rows.Recipe, rec *log.Record, h *event.Header, c *rows.Call) (string, error) {
+	if c != nil && c.SharesID {
+		return ids.SharedDeliveryOfCall(cmp.Or(origin.First(rec.Origin), k.Lineage.Cluster()), subscription, c.Hash).String(), nil
+	}
 	if c != nil {
 		return ids.DeliveryOfCall(k.Lineage.Cluster(), r.Key, c.Hash).String(), nil
 	}

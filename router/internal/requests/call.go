@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/router/internal/note"
 	"github.com/edri-io/edri/router/internal/routerop"
@@ -69,7 +70,9 @@ func (m *Machine) NameIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
 	if err != nil {
 		return err
 	}
-	rows.PutCall(tx, &rows.Call{First: p, Last: p, Hash: hash, Owner: rows.OwnerSingle, Keep: int64(CallKept), Until: r.Deadline + int64(OutcomeKept)})
+	c := &rows.Call{First: p, Last: p, Hash: hash, Owner: rows.OwnerSingle, Keep: int64(CallKept), Until: r.Deadline + int64(OutcomeKept)}
+	c.SharesID = tx.Feature() >= feature.SharedRequestIDs && r.Gather <= 1
+	rows.PutCall(tx, c)
 	return m.forgetCall(tx, p)
 }
 
@@ -141,6 +144,7 @@ func (m *Machine) addAttempt(tx *core.Tx, c *rows.Call, p event.Position, o *rou
 	}
 	if c.First == 0 {
 		c.First, c.Last = p, p
+		c.SharesID = tx.Feature() >= feature.SharedRequestIDs && o.Gather <= 1
 		rows.PutCall(tx, c)
 		if c.Owner != rows.OwnerRun {
 			m.timers.Set(tx, m.owner, c.Until, rows.NumberKey(rows.TimerCall, uint64(p)))

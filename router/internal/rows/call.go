@@ -16,7 +16,7 @@ import (
 // first attempt, so new rows are adjacent in the table. The stored layout is:
 //
 //	version | uvarints: 0, last, answered, response, keep, until, ClaimedBy, ClaimedAt | owner |
-//	texts: hash, holder, index | if HasEffects: 1
+//	texts: hash, holder, index | if not 0: flags (1: HasEffects, 2: SharesID)
 //
 // Each later attempt has a row that points to the call's row:
 //
@@ -41,7 +41,15 @@ type Call struct {
 	// HasEffects says that a handler has committed effects for an attempt without responding. It is recorded for calls
 	// with OwnerTimer, from feature.ExpiredRepeats on.
 	HasEffects bool
+	// SharesID says that subscriptions with the same name give the call the same effect id in every cluster. It is set
+	// for the calls that begin from feature.SharedRequestIDs on, unless they expect several responses.
+	SharesID bool
 }
+
+const (
+	callHasEffects = 1 << iota
+	callSharesID
+)
 
 // These values of Call.Owner say what deletes the rows of a request's attempts: a timer, or the run that sent it.
 const (
@@ -64,8 +72,15 @@ func PutCall(tx *core.Tx, c *Call) {
 	row = wire.AppendText(append(row, c.Owner), c.Hash[:])
 	row = wire.AppendText(row, c.Holder[:])
 	row = wire.AppendText(row, c.Index)
+	var flags byte
 	if c.HasEffects {
-		row = append(row, 1)
+		flags |= callHasEffects
+	}
+	if c.SharesID {
+		flags |= callSharesID
+	}
+	if flags != 0 {
+		row = append(row, flags)
 	}
 	tx.Put(CallKey(c.First), row)
 }
@@ -117,7 +132,10 @@ func readCall(get func(key []byte) ([]byte, error), attempt event.Position) (*Ca
 	copy(c.Hash[:], r.Text())
 	copy(c.Holder[:], r.Text())
 	c.Index = string(r.Text())
-	c.HasEffects = r.More() && r.Byte() == 1
+	if r.More() {
+		flags := r.Byte()
+		c.HasEffects, c.SharesID = flags&callHasEffects != 0, flags&callSharesID != 0
+	}
 	return c, r.Done(ErrCorrupt, "call")
 }
 
