@@ -156,11 +156,7 @@ func (t *Tunnel[In, Out]) commitThrough(number uint64, effects Effects, out ...O
 			return err
 		}
 	}
-	completed, err := t.complete(t.place(number, len(out), &effects), effects)
-	if err != nil {
-		return err
-	}
-	return t.end.Commit(number, completed, encoded)
+	return t.commit(number, effects, encoded)
 }
 
 // Resumed reports whether this attempt begins after a mark. Do not send again what came before the mark,

@@ -3,26 +3,64 @@ package managers
 import (
 	"crypto/rand"
 	"crypto/sha256"
+	"errors"
 	"fmt"
+	"slices"
 
-	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/frames"
 )
 
 // endPlace is the place of the effects that end a tunnel, which happens once.
 const endPlace = "end"
 
-// place names a commit among those of its tunnel. The batch number, not the name, prevents repeats in edri.
-func (s *served) place(through uint64, messages int, effects *Effects) string {
-	p, ok := s.end.NextPlace(through, messages)
-	if !ok {
-		if s.end.Kept() && effects.Len() > 0 {
-			s.warn(warnings.TunnelRandomID,
-				"the handler commits before it has read or sent a new message, so a retry or a restore can repeat "+
-					"these writes with new ids; commit after a message, or give the events and runs your own ids")
+// commit commits effects and messages, and marks the input up to a number. The commit's place names the effects. The
+// batch number, not the name, prevents that a commit is applied twice.
+func (s *served) commit(through uint64, effects Effects, out []frames.Frame) error {
+	place := rand.Text() // A live tunnel is never retried.
+	if s.end.Kept() {
+		p := s.end.NextPlace(through, len(out))
+		place = fmt.Sprint(p.Mark.Read, p.Mark.Frames, p.Count)
+		if p.IsOpening() {
+			return s.commitOpening(through, place, effects)
 		}
-		return rand.Text()
 	}
-	return fmt.Sprint(p.Mark.Read, p.Mark.Frames, p.Count)
+	completed, err := s.complete(place, effects)
+	if err != nil {
+		return err
+	}
+	return s.end.Commit(through, completed, out)
+}
+
+// commitOpening makes a commit that an earlier attempt may have made already. The first event with a generated id
+// shows whether it has. In that case no effect is applied again, and the commit succeeds.
+func (s *served) commitOpening(through uint64, place string, e Effects) error {
+	e.Appends, e.Runs = slices.Clone(e.Appends), slices.Clone(e.Runs)
+	guard := slices.IndexFunc(e.Appends, func(a Append) bool { return a.Event.ID == "" && !a.IsDelayed() })
+	if guard >= 0 {
+		e.Appends[guard].FailIfDuplicate = true
+	}
+	for i, r := range e.Runs {
+		e.Runs[i].Once = r.Once || r.ID == "" && r.Workflow != "" && r.Signal == ""
+	}
+	completed, err := s.complete(place, e)
+	if err != nil {
+		return err
+	}
+	err = s.end.Commit(through, completed, nil)
+	// The tunnel's write, the checks and the cancellations come before the appends.
+	if guard >= 0 && isKnownEvent(err, 1+len(e.Checks)+len(e.Cancels)+guard) {
+		return nil
+	}
+	return err
+}
+
+// isKnownEvent reports whether a commit was refused because the id of the event at an operation's index is taken.
+func isKnownEvent(err error, op int) bool {
+	refusal, ok := errors.AsType[*event.Error](err)
+	return ok && slices.ContainsFunc(refusal.Violations, func(v event.Violation) bool {
+		return v.Op == op && (v.Err.Code == event.CodeExists || v.Err.Code == event.CodeIDConflict)
+	})
 }
 
 // commitName is a commit's part in the ids of its effects. It covers their data, because a caller may send
@@ -37,10 +75,4 @@ func commitName(place string, e *Effects) string {
 		b = fmt.Appendf(b, " run %q %q %x", r.ID, r.Workflow, sha256.Sum256(r.Input))
 	}
 	return fmt.Sprintf("%.12x/", sha256.Sum256(b))
-}
-
-// warn logs each warning once for the subscription, because its cause is in the handler's code.
-func (s *served) warn(w warnings.Warning, message string) {
-	reporter := warnings.Reporter{Logger: s.run.cfg.Logger, Silence: s.run.cfg.Silence}
-	reporter.Once(s.run.cfg.Subscription.Name).Warn(w, message, s.run.fields(s.delivery)...)
 }

@@ -27,7 +27,6 @@ type served struct {
 	source   string
 	encode   func(*Effects) ([][]byte, error)
 	last     Effects // what EffectsFrom returns; committed when the handler returns
-	run      *run
 	guard    retryGuard
 }
 
@@ -132,7 +131,6 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 // serve calls a tunnel's handler, and commits how it has ended.
 func (r *run) serve(s *served, h tunnelHandler) {
 	defer s.end.Stop(errStopping)
-	s.run = r
 	ctx := context.WithValue(context.WithValue(s.end.Context(), deliveryKey{}, s.delivery), effectsKey{}, &s.last)
 	err := r.callTunnel(ctx, s, h)
 	err = cmp.Or(s.guard.refused(), err)

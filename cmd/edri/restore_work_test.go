@@ -71,7 +71,6 @@ func TestAKeptTunnelsCommitsKeepTheirIDsAfterARestore(t *testing.T) {
 		return ids
 	}
 	before := idsOf("bob")
-	r.hasLogged(0, "writes with new ids")
 	r.restore(backup)
 	for i, id := range idsOf("eve") {
 		if (id == before[i]) != (i != 2) {

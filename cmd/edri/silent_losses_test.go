@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
+	"github.com/edri-io/edri/workflows"
 )
 
 func (r *restorable) hasLogged(want int, text string) {
@@ -22,22 +24,55 @@ func (r *restorable) hasLogged(want int, text string) {
 	}
 }
 
-func TestATunnelsCommitBeforeItsFirstMessageLogsAWarning(t *testing.T) {
+func TestATunnelsCommitsBeforeItsFirstMessageTakeEffectOnce(t *testing.T) {
 	slow.Test(t)
-	r := newRestorable(t)
+	r, ctx := newRestorable(t), t.Context()
 	const talk = schema.Tunnel[string, string]("talk")
 	r.says(exitOK, "subscriptions create billing --from now --type talk")
-	r.manage(func(m *managers.Manager) {
-		managers.HandleTunnel(m, talk, func(_ context.Context, t *managers.Tunnel[string, string]) error {
-			return errors.Join(t.Commit(managers.Emit("bills", "billed", "fee")), t.Commit(managers.Emit("bills", "billed", "tax")))
-		})
-	})
-	caller := sure(client.OpenTunnel(t.Context(), r.client(io.Discard), talk, "", client.TunnelOptions{Kept: true, Timeout: time.Hour}))
-	defer caller.Close()
-	if err := caller.Wait(); err != nil {
+	r.says(exitOK, "kv bucket create fees")
+	c := r.client(io.Discard)
+	if err := c.Define(ctx, workflows.Definition{Name: "welcome", Version: 1}); err != nil {
 		t.Fatal(err)
 	}
-	r.hasLogged(1, "writes with new ids")
+	r.manage(func(m *managers.Manager) {
+		managers.HandleTunnel(m, talk, func(ctx context.Context, t *managers.Tunnel[string, string]) error {
+			attempt := managers.DeliveryFrom(ctx).Attempt
+			fee := managers.Emit("bills", "billed", "fee")
+			fee.Put("fees", "payer", fmt.Sprint("attempt ", attempt))
+			var welcome managers.Effects
+			welcome.Start("welcome", "", nil)
+			if err := errors.Join(t.Commit(fee), t.Commit(managers.Emit("bills", "billed", "fee")), t.Commit(welcome)); err != nil {
+				return managers.Reject(err)
+			}
+			for name, err := range t.Receive() {
+				if err := errors.Join(err, t.Send(name), t.Flush()); err != nil || attempt == 1 {
+					return errors.New("the first attempt leaves a reply, and no mark")
+				}
+				if err := t.Commit(managers.Emit("bills", "billed", "fee")); err != nil || attempt == 2 {
+					return errors.New("the second attempt leaves a mark")
+				}
+			}
+			return nil
+		})
+	})
+	caller := sure(client.OpenTunnel(ctx, c, talk, "", client.TunnelOptions{Kept: true, Timeout: time.Hour}))
+	defer caller.Close()
+	if err := errors.Join(caller.Send("ann"), caller.CloseSend(), caller.Wait()); err != nil {
+		t.Fatal(err)
+	}
+	bills, runs := 0, 0
+	for e, err := range c.Read(ctx, client.Query{Stream: "bills"}) {
+		sure(e, err)
+		bills++
+	}
+	for run, err := range c.ListRuns(ctx, "", client.ListOptions{}) {
+		sure(run, err)
+		runs++
+	}
+	if bills != 3 || runs != 1 {
+		t.Errorf("got %d bills and %d runs, want 3 and 1", bills, runs)
+	}
+	r.says(exitOK, "kv get -b fees payer", "attempt 1")
 }
 
 func TestAPurgedLateResponseDoesNotLookLikeATimeout(t *testing.T) {

@@ -39,7 +39,10 @@ type committer struct {
 
 	// mark is the handler's mark, and marked the mark that is committed.
 	mark, marked Mark
-	place        Place // the last of NextPlace
+	// counts has the number of this attempt's commits at each place; see NextPlace.
+	counts map[Mark]uint64
+	// hasReplied says that this attempt has sent or repeated a message, or has kept the replies of earlier attempts.
+	hasReplied bool
 	// began is when the last batch with frames began.
 	began time.Time
 	// Frames go without a wait up to the number urgent, and if they may answer a message.
@@ -201,6 +204,7 @@ func (e *End) Continue() int {
 	defer e.mu.Unlock()
 	e.awaitComparisonLocked()
 	n := len(e.earlier.left())
+	e.commit.hasReplied = e.commit.hasReplied || n > 0
 	e.earlier.end()
 	return n
 }
@@ -212,6 +216,7 @@ func (e *End) Commit(through uint64, effects Effects, out []Frame) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.awaitComparisonLocked()
+	hasReplies := len(out) > 0
 	if e.earlier.isCompletedBy(out) {
 		out = out[len(e.earlier.left()):]
 	} else if err := e.restartLocked(); err != nil {
@@ -237,6 +242,7 @@ func (e *End) Commit(through uint64, effects Effects, out []Frame) error {
 		e.scheduleLocked()
 		return err
 	case e.cfg.Kept:
+		e.commit.hasReplied = e.commit.hasReplied || hasReplies
 		e.earlier.end()
 		return nil
 	}

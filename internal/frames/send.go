@@ -69,6 +69,7 @@ func (e *End) Send(f Frame) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.awaitComparisonLocked()
+	e.commit.hasReplied = true
 	if e.earlier.repeats(f) {
 		return e.overLocked()
 	}
@@ -91,6 +92,7 @@ func (e *End) sendBytes(data []byte) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.awaitComparisonLocked()
+	e.commit.hasReplied = e.commit.hasReplied || len(data) > 0
 	if data = e.earlier.passBytes(data); len(data) == 0 {
 		return e.overLocked()
 	}

@@ -28,7 +28,6 @@ var (
 	ImportRepeatsRows       = Warning{Code: "import-repeats-rows"}
 	JSONColumnType          = Warning{Code: "json-column-type"}
 	LossyValue              = Warning{Code: "lossy-value"}
-	RepairRisk              = Warning{Code: "repair-risk"}
 	ScheduleEnded           = Warning{Code: "schedule-ended"}
 	SnapshotSkipped         = Warning{Code: "snapshot-skipped"}
 	SQLDroppedFraction      = Warning{Code: "sql-dropped-fraction"}
@@ -49,6 +48,5 @@ var (
 	SubscriptionChanged     = Warning{Code: "subscription-changed"}
 	SubscriptionHasMembers  = Warning{Code: "subscription-has-members"}
 	TargetChanged           = Warning{Code: "target-changed"}
-	TunnelRandomID          = Warning{Code: "tunnel-random-id"}
 	UntrustedProxy          = Warning{Code: "untrusted-proxy"}
 )

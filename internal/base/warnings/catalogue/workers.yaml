@@ -34,8 +34,3 @@ warnings:
     in: [go]
     meaning: "`HeartbeatDetails` has returned false, because the details of an earlier attempt do not fit its type."
     remedy: Read the details with the type that you pass to `Heartbeat`. After a deploy that changes that type, the step starts from the beginning.
-
-  - code: tunnel-random-id
-    in: [host]
-    meaning: A tunnel's handler commits before it has read or sent a new message, so a retry can repeat the writes with new ids.
-    remedy: Commit after a message, or give the events and runs your own ids.

@@ -13,7 +13,6 @@ export type WarningCode =
   | "literal-star"
   | "lossy-value"
   | "missing-await"
-  | "repair-risk"
   | "reverse-start"
   | "schedule-not-fired"
   | "snapshot-skipped"
@@ -22,5 +21,4 @@ export type WarningCode =
   | "step-succeeded-late"
   | "subscription-has-members"
   | "subscription-unreadable"
-  | "traces-off"
-  | "tunnel-random-id";
+  | "traces-off";

@@ -18,7 +18,6 @@ Code = Literal[
     "lossy-value",
     "middleware-skipped",
     "missing-await",
-    "repair-risk",
     "reverse-start",
     "schedule-ended",
     "schedule-not-fired",
@@ -29,7 +28,6 @@ Code = Literal[
     "step-succeeded-late",
     "subscription-has-members",
     "subscription-unreadable",
-    "tunnel-random-id",
     "unset-fields",
     "value-changed-later",
 ]
