@@ -9,40 +9,34 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// recordIDsAfter is how long a step may run while the hash of its effect id is not in the history. The
-// worker then makes a commit just to record the hash.
-const recordIDsAfter = time.Second
+// No step starts before the history has the hash of its effect id. Otherwise a deploy could give begun work another id,
+// and a termination could not list that work.
+//
+// Most hashes travel with the input that has caused the step, which is committed before the step starts anyway. A run's
+// first steps have no such input, and neither have the first steps after a reset. Their hashes get a commit of their
+// own, but only when one of these steps has a slot. So a deploy may still change the steps of a backlog.
 
 // maxCallBytes limits the words about calls in one event. It leaves room for the counts of signals. The hashes of
 // ids.MaxRecordedCalls calls always fit.
 const maxCallBytes = 72_000
 
-// idRecording tracks when the worker must write the hashes of a run's new effect ids to the history.
+// idRecording holds back the steps whose effect ids are not in the history yet.
 type idRecording struct {
-	begun uint64      // steps up to this number may have started on this worker
-	timer *time.Timer // fires after recordIDsAfter; nil if no step has an unrecorded hash
-	due   bool        // the hashes must be committed now, even if there is nothing else to commit
+	stored chan struct{} // closed when the history has these ids; nil if no task waits for them
+	due    bool          // the hashes must be committed now, even if there is nothing else to commit
 }
 
 // recordIDs adds the hashes of new effect ids to the run's next commit. It attaches the hashes to the last input,
 // because a retry of the run keeps that event.
-//
-// A worker with host.alwaysReplays records the hashes at once, so that its replays also compare the inputs of the
-// first steps.
 func (r *live) recordIDs(a *Advance) {
 	m := r.m
 	place := carrierOf(a.Records)
-	if place < 0 && !r.recording.due && !m.answers.due && !r.h.alwaysReplays && !(r.draining && len(r.tasks) > 0) {
+	sharesCommit := place >= 0 || r.beginsByWaiting(a) && len(r.h.slots) < cap(r.h.slots)
+	if !sharesCommit && !r.recording.due && !m.answers.due {
 		return
 	}
-	r.recording.stop()
-	m.answers.due = false
-	calls := m.takeUnrecorded(r.recording.begun)
-	if m.rules() >= replayrules.Defaults07 && slices.ContainsFunc(a.Records, isCancel) {
-		calls = r.recordBegunFirst(a, calls)
-		place = carrierOf(a.Records)
-	}
-	for i, words := range m.formatCalls(calls) {
+	r.recording.due, m.answers.due = false, false
+	for i, words := range m.formatCalls(m.takeUnrecorded()) {
 		if place < 0 || i > 0 {
 			place = max(place, 0)
 			a.Records = slices.Insert(a.Records, place, idsRecord(r.h.clock.Now()))
@@ -55,28 +49,8 @@ func (r *live) recordIDs(a *Advance) {
 	}
 }
 
-func isCancel(r Record) bool { return r.Kind == KindCancelRequested && r.Reject == nil }
-
 func idsRecord(now time.Time) Record {
 	return Record{Kind: KindIDsRecorded, Time: now, Data: []byte("{}")}
-}
-
-// recordBegunFirst records the calls that may have begun at the start of a commit, and returns the other calls. A cancel
-// must not carry their hashes, because the retry of a parent discards the cancel and repeats these calls.
-func (r *live) recordBegunFirst(a *Advance, calls []ids.RecordedCall) (later []ids.RecordedCall) {
-	var begun []ids.RecordedCall
-	for _, call := range calls {
-		if call.Seq <= r.recording.begun {
-			begun = append(begun, call)
-		} else {
-			later = append(later, call)
-		}
-	}
-	for _, words := range r.m.formatCalls(begun) {
-		a.Records = slices.Insert(a.Records, 0, idsRecord(r.h.clock.Now()))
-		a.Records[0].addWords(words)
-	}
-	return later
 }
 
 // formatCalls returns the words that record calls, in parts that each fit one event.
@@ -133,17 +107,16 @@ func carrierOf(records []Record) int {
 }
 
 // takeUnrecorded returns the steps and other calls whose effect id hashes are not in the history yet, and clears
-// that list.
-//
-// If the workflow's code has halted, further calls will never start. takeUnrecorded then leaves out the calls after
-// the given sequence number (begun).
-func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
+// that list. It returns none if the workflow's code has halted, because these calls will never start.
+func (m *machine) takeUnrecorded() (calls []ids.RecordedCall) {
+	if m.halted() {
+		return nil
+	}
 	c := &m.ids
 	for _, seq := range c.unrecorded {
 		id, ok := c.bySeq[seq]
 		switch {
 		case !ok || id.at != 0:
-		case m.halted() && seq > begun:
 		case !m.hashed() && m.ops[seq] == nil:
 			// Skip finished calls: an earlier release may have finished thousands without recording their hashes.
 		default:
@@ -160,27 +133,50 @@ func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 	return calls
 }
 
-// recordIDsSoon is called after steps have started. It sets a timer to record the hashes of their effect
-// ids, in case no other commit does so earlier.
-func (r *live) recordIDsSoon() {
-	r.recording.begun = r.m.seq
-	if len(r.m.ids.unrecorded) > 0 && len(r.tasks) > 0 && r.recording.timer == nil {
-		r.recording.timer = time.AfterFunc(recordIDsAfter, func() { r.post(r.recordIDsIfBegun) })
+// holdUntilStored makes a new task wait for the commit of the ids that the history still lacks.
+func (r *live) holdUntilStored(t *task) {
+	switch {
+	case len(r.m.ids.unrecorded) == 0:
+	case t.attached: // an older host has begun the step without its id
+		r.recording.due = true
+	default:
+		if r.recording.stored == nil {
+			r.recording.stored = make(chan struct{})
+		}
+		t.idStored = r.recording.stored
 	}
 }
 
-// recordIDsIfBegun requests a commit that records the hashes of new effect ids, but only if a step is
-// running. Steps that have not started yet do not need that commit.
-func (r *live) recordIDsIfBegun() {
-	r.recording.stop()
-	for _, t := range r.tasks {
-		r.recording.due = r.recording.due || t.state.Load() == taskBegun
+// awaitStoredID is called when the attempt has a slot. It asks for the commit of the step's id, and waits for that
+// commit. It reports false if the attempt is canceled first.
+func (t *task) awaitStoredID() bool {
+	if t.idStored == nil {
+		return true
+	}
+	r := t.r
+	r.post(func() { r.recording.due = r.recording.due || t.idStored == r.recording.stored })
+	select {
+	case <-t.idStored:
+	case <-t.ctx.Done():
+	}
+	return !t.endsUnbegun()
+}
+
+// releaseStored lets the held tasks begin, if the history has all ids. Call it only when all records are committed.
+func (r *live) releaseStored() {
+	if r.recording.stored != nil && len(r.m.ids.unrecorded) == 0 {
+		close(r.recording.stored)
+		r.recording.stored = nil
 	}
 }
 
-func (s *idRecording) stop() {
-	if s.timer != nil {
-		s.timer.Stop()
+// dropHeld is called before a replay. It drops the held tasks, because the code may then give their numbers to other steps.
+func (r *live) dropHeld() {
+	for seq, t := range r.tasks {
+		if t.idStored != nil && t.idStored == r.recording.stored {
+			delete(r.tasks, seq)
+			t.drop()
+		}
 	}
-	s.timer, s.due = nil, false
+	r.recording.stored = nil
 }

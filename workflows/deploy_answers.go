@@ -64,8 +64,6 @@ type answers struct {
 	end         func() // ends the run, if the code has ended while a call was held
 	// due is true if a call that is the same work must be recorded again.
 	due bool
-	// continues is true if the code has asked to continue as new, even if that end is held or differs from the history.
-	continues bool
 }
 
 // callAnswer has the revisions of the last answers of both kinds about one call.

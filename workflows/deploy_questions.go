@@ -35,18 +35,9 @@ func (d *Divergence) details() any {
 	}{d, d.question.calls}
 }
 
-// dropsWork reports whether the code no longer makes a call that may have taken effect.
-func dropsWork(c changes.Call) bool {
-	return c.Becomes == "" && !c.Moved && c.Kind != changes.Timer && c.Kind != changes.Event
-}
-
-// ask adds a question to d, and the commands that answer it. If no answer would be safe, it adds only a remedy.
+// ask adds a question to d, and the commands that answer it.
 func (m *machine) ask(d *Divergence, calls []changes.Call) {
 	d.Input = InputAstray
-	if m.answers.continues && slices.ContainsFunc(calls, dropsWork) {
-		d.Remedy = "put the change in a version block and resume the run, because after continue-as-new the next run could repeat the call with another idempotency key"
-		return
-	}
 	d.question = &question{calls}
 	var same, other []string
 	mayBeSame := true

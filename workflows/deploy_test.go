@@ -11,8 +11,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/internal/hooks"
 )
 
 // script returns a workflow that executes a list of words, and the children that it may start.
@@ -132,6 +137,14 @@ func (w *world) redeploy(code []workflows.Defined) {
 func (w *world) answer(answers ...workflows.ChangeAnswer) {
 	w.Helper()
 	w.succeeds(w.AnswerChanges(w.Context(), "shop", 0, answers...))
+}
+
+// retryAccepting commits the end of a run's pause with the given risks. It asks no gate.
+func (w *world) retryAccepting(id string, risks ...string) {
+	w.Helper()
+	op, err := proto.Marshal(&edriv1.RetryRun{Id: id, Accept: risks})
+	w.succeeds(err)
+	w.succeeds(hooks.Of(w.Cluster).Execute(w.Context(), ops.RetryRun, op))
 }
 
 func (w *world) isPaused(want bool) {
@@ -262,19 +275,41 @@ func TestAChangedCallGoesOnAfterARollback(t *testing.T) {
 	}, bank.script("pay:a pay:b")...)
 }
 
-func TestNoAnswerLetsARunContinueAsNewInsteadOfAnUnfinishedCall(t *testing.T) {
+func TestADroppedCallPausesARunBeforeItContinuesAsNew(t *testing.T) {
 	for _, call := range []string{"pay:b", "flaky.pay:b", "request.ship:b", "child.kid:b"} {
+		for _, code := range []string{"pay:a continue", "pay:a check:x continue"} {
+			t.Run(call+", "+code, func(t *testing.T) {
+				var bank keyedBank
+				inWorld(t, func(w *world) {
+					w.start("shop", "r", false)
+					time.Sleep(90 * time.Second)
+					w.answer(other("pay"), other("ship"), other("kid"))
+					w.redeploy(bank.script(code))
+					time.Sleep(time.Hour)
+					w.retryAccepting("r") // no risk, so the run pauses again
+					time.Sleep(time.Hour)
+					if _, details := w.blockedBy("r"); !strings.Contains(details, `"risk":"the next run could repeat`) {
+						t.Errorf("the details are %s", details)
+					}
+					w.retryAccepting("r", "repeat")
+					completed[int](w, "r")
+				}, bank.script("pay:a "+call)...)
+			})
+		}
+	}
+}
+
+func TestADroppedCallThatIsMadeAgainLetsTheRunContinueAsNew(t *testing.T) {
+	for call, booked := range map[string]string{"pay:b": "a b x", "child.kid:b": "a b b undo-b x"} {
 		t.Run(call, func(t *testing.T) {
 			var bank keyedBank
 			inWorld(t, func(w *world) {
 				w.start("shop", "r", false)
 				time.Sleep(90 * time.Second)
-				w.answer(other("pay"), other("ship"), other("kid"))
-				w.redeploy(bank.script("pay:a continue"))
-				w.isPaused(true)
-				if _, details := w.blockedBy("r"); !strings.Contains(details, "version block") || strings.Contains(details, "--other-work") {
-					t.Errorf("the details are %s", details)
-				}
+				w.answer(other("pay"), other("kid"))
+				w.redeploy(bank.script("pay:a check:x " + call + " continue"))
+				completed[int](w, "r")
+				bank.has(t, booked)
 			}, bank.script("pay:a "+call)...)
 		})
 	}

@@ -123,8 +123,9 @@
 //	  │                      them is committed          ▼
 //	  └──────────────────────────────────────────── advance: inputs and records
 //
-// So a run of three steps costs four commits: its start, and one for each result. The last result also ends the
-// run. A run has one commit in progress at a time, and inputs are queued meanwhile.
+// So a run of three steps costs five commits: its start, the id of its first step, and one for each result. A result
+// carries the id of the next step, and the last result also ends the run. A run has one commit in progress at a time,
+// and inputs are queued meanwhile.
 //
 // Only a step's result is recorded, with two exceptions. A step that runs at most once, or may have killed its
 // worker, is also recorded before it begins. Heartbeat details are recorded from time to time during an attempt.

@@ -50,7 +50,7 @@ func TestAPanicBlocksTheRun(t *testing.T) {
 		if reason != "panic" || !strings.Contains(details, "oh no") || !strings.Contains(details, "fault_test.go") {
 			t.Errorf("blocked by %s: %s", reason, details)
 		}
-		if got := w.kinds("r"); !slices.Equal(got, []string{"started", "step.completed", "code.called", "paused"}) {
+		if got := w.kinds("r"); !slices.Equal(got, []string{"started", "ids.recorded", "step.completed", "code.called", "paused"}) {
 			t.Errorf("history %q", got)
 		}
 		broken = false
@@ -318,7 +318,10 @@ func TestAnEndWithUnreadSignalsLooksAgain(t *testing.T) {
 						sent.Store(true)
 					}()
 				})
-				w.OnAdvance(func(*workflows.Advance) (f workflowstest.Fate) {
+				w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+					if a.Advance == 1 {
+						return f // it stores the step's id
+					}
 					if send(); !sent.Load() {
 						f.Refuse = event.Errorf(event.CodeCheckFailed, "signals were not consumed")
 					}
@@ -328,7 +331,7 @@ func TestAnEndWithUnreadSignalsLooksAgain(t *testing.T) {
 				if got := completed[string](w, "r"); got != want || calls != 1 {
 					t.Errorf("got %q after %d calls", got, calls)
 				}
-				history := []string{"started", "signal.received", "code.called", "step.completed", "completed"}
+				history := []string{"started", "ids.recorded", "signal.received", "step.completed", "code.called", "completed"}
 				if want == "" {
 					history = append(history, "unhandled") // names the unread signal
 				}
@@ -418,7 +421,8 @@ func TestCommandsThatAreRefusedBlockARunOnce(t *testing.T) {
 					t.Errorf("blocked by %s", reason)
 				}
 				time.Sleep(time.Hour)
-				if got := w.kinds("r"); !slices.Equal(got, []string{"started", "paused"}) || asked > 2 {
+				want := slices.Concat([]string{"started"}, slices.Repeat([]string{"ids.recorded"}, before), []string{"paused"})
+				if got := w.kinds("r"); !slices.Equal(got, want) || asked > 2 {
 					t.Errorf("asked %d times, history %q", asked, got)
 				}
 				refuses = false

@@ -59,7 +59,6 @@ func Compensate(ctx Context, undo func(Context) error) {
 // compensate calls the functions given to Compensate, the last first, and returns the run's
 // error.
 func (m *machine) compensate(err error) error {
-	m.noteFunctionFailure()
 	failed := m.undoAll()
 	if m.hasBranches() {
 		// Only now do coroutines stop waiting for child runs that were left running. A child that completes
@@ -111,7 +110,6 @@ func (o *op) compensates() bool { return o.m.undoing && o.seq > o.m.beforeUndo }
 
 // finish ends the run.
 func (m *machine) finish(result json.RawMessage, err error, next *continued) {
-	m.answers.continues = next != nil
 	if m.holdEnd(func() { m.finish(result, err, next) }) {
 		return
 	}

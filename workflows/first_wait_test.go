@@ -30,10 +30,10 @@ func TestTheClusterLearnsThatARunBeginsByWaiting(t *testing.T) {
 			_, err := workflows.First(ctx, hang.Start(ctx, struct{}{}), workflows.Signals[string](ctx, "stop"))
 			return err
 		}, "busy true, signals [stop]"},
-		"a step costs no commit": {func(ctx workflows.Context) error {
+		"step": {func(ctx workflows.Context) error {
 			_, err := hang.Do(ctx, struct{}{})
 			return err
-		}, ""},
+		}, "busy true, signals []"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {

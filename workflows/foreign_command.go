@@ -236,7 +236,6 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 		m.drainsUpdates = true
 	case "undo":
 		m.undoing, m.beforeUndo = true, m.seq
-		m.noteFunctionFailure() // for an SDK that does not report unfinished.FunctionFailed
 	default:
 		panic("this host does not know it; upgrade edri")
 	}

@@ -27,3 +27,28 @@ func (t *task) joinStarts() {
 		t.foreign.Sent = t.r.foreign.Starts().Join()
 	}
 }
+
+// hostStops returns a channel that is closed when the SDK's host prepares its stop. It returns nil unless the task is
+// an at-most-once step of an SDK.
+func (t *task) hostStops() <-chan struct{} {
+	if t.foreign == nil || !t.step.once() {
+		return nil
+	}
+	return t.r.foreign.Starts().Finishing()
+}
+
+// postpone records that an at-most-once step has not begun, although the history has its start. The next host then runs
+// the step, instead of failing it with ErrorUnknown. It returns when that record is committed.
+func (t *task) postpone() {
+	now, committed := t.r.h.clock.Now(), make(chan struct{})
+	t.r.post(func() {
+		t.leave()
+		res := &result{seq: t.seq, attempt: t.attempt, began: now, ended: now, err: canceled(notUnderWay), postponed: true}
+		t.r.results = append(t.r.results, res)
+	})
+	t.r.afterCommit(func() { close(committed) })
+	select {
+	case <-committed:
+	case <-t.ctx.Done():
+	}
+}

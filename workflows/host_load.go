@@ -81,7 +81,8 @@ const (
 	taskWithdrawn
 )
 
-// acquire waits for a slot (room for one running step), and reports whether the step can begin.
+// acquire waits for a slot (room for one running step), and then until the step's id is stored. It reports whether the
+// step can begin.
 func (t *task) acquire() bool {
 	if t.attached { // the attempt is already running, so take a slot only if one is free
 		select {
@@ -95,7 +96,7 @@ func (t *task) acquire() bool {
 		return false
 	}
 	t.hasSlot.Store(true)
-	if !t.state.CompareAndSwap(taskWaits, taskBegun) {
+	if !t.awaitStoredID() || !t.state.CompareAndSwap(taskWaits, taskBegun) {
 		t.freeSlot()
 		return false
 	}
@@ -128,6 +129,8 @@ func (t *task) awaitSlot() bool {
 		return true
 	case <-ofAbandoned:
 		return true
+	case <-t.hostStops():
+		t.postpone()
 	case <-late:
 		t.report(nil, timeoutError(timeoutScheduleToStart))
 	case <-over:

@@ -365,7 +365,6 @@ func (r *live) end() bool {
 	if r.retry != nil {
 		r.retry.Stop()
 	}
-	r.recording.stop()
 	r.endPeriod(nil)
 	for _, t := range r.tasks {
 		t.drop()

@@ -114,9 +114,6 @@ func (r *live) callOnce(a *Advance) {
 		return
 	}
 	isAgain := len(m.left) > 0
-	// The run's first steps began without a commit, so the workflow's code must ask for them again. It would not ask if
-	// it saw a cancel at the same time. So first run the code with only the inputs that are left over from the replay.
-	alone := isAgain && r.run.Advance == 0 && r.recording.begun > 0 && r.cancelWaits()
 	// After a refusal, the code gets all inputs at once. Otherwise it could again end before it has seen them.
 	keepsOrder := len(r.front) == 0
 	m.callAt(r.h.clock.Now())
@@ -125,7 +122,7 @@ func (r *live) callOnce(a *Advance) {
 			isAgain = false
 			break
 		}
-		if alone || isAgain && !r.nextIsEntry() {
+		if isAgain && !r.nextIsEntry() {
 			break // a step's result must wait until the code has asked for the step
 		}
 		if !r.hasRoom(bytes) && len(m.call.late) == 0 {
@@ -206,7 +203,7 @@ func (r *live) insistOnEnd(a *Advance) {
 }
 
 // startAndCancelSteps starts and cancels the steps for which the workflow's code has requested it (machine.todo). It
-// reports whether some of these steps have failed at once, so that the code must get their results.
+// reports whether another commit is due, for example because a step has failed at once.
 func (r *live) startAndCancelSteps() (again bool) {
 	r.tellCommitted()
 	todo := r.m.todo
@@ -244,6 +241,6 @@ func (r *live) startAndCancelSteps() (again bool) {
 			r.begin(o, nil)
 		}
 	}
-	r.recordIDsSoon()
-	return again
+	r.releaseStored()
+	return again || r.recording.due
 }

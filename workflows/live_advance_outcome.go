@@ -172,6 +172,7 @@ func (r *live) failEffects(err *event.Error) {
 // restart discards the state of the run's code. The worker then replays the committed history, and passes the given
 // inputs to the code before any other new input.
 func (r *live) restart(front []pending) {
+	r.dropHeld()
 	r.h.closeMachine(r.m)
 	r.m, r.ahead = nil, 0
 	r.clearAdvance()

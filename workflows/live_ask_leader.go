@@ -1,10 +1,6 @@
 package workflows
 
-import (
-	"slices"
-
-	"github.com/edri-io/edri/internal/format/replayrules"
-)
+import "github.com/edri-io/edri/internal/format/replayrules"
 
 // Runs that follow replayrules.AllInputs have this guarantee: when the workflow's code gets a step's result, it
 // also sees every signal that was acknowledged before the step returned. Such a signal may still be on its way from
@@ -69,12 +65,6 @@ func (r *live) askAndRedo() {
 	r.results = append(results, r.results...)
 	r.missedSignal, r.sure = true, 0
 	r.ask()
-}
-
-// cancelWaits reports whether a cancel is among the inputs that the workflow's code has not got yet.
-func (r *live) cancelWaits() bool {
-	return slices.ContainsFunc(r.entries, func(e Entry) bool { return e.Kind == KindCancelRequested }) ||
-		slices.ContainsFunc(r.front, func(p pending) bool { return p.entry != nil && p.entry.Kind == KindCancelRequested })
 }
 
 // resendToNewLeader is called when the worker has reconnected. It resends the request for new inputs and

@@ -114,6 +114,10 @@ func (r *live) giveResult(res *result, a *Advance) {
 		return
 	case res.goesOn:
 		record.Kind, rec.Heartbeat = KindStepHeartbeat, res.heartbeat
+	case res.postponed && !o.canceled:
+		// The timer raises the attempt's number again, so the step loses no attempt.
+		record.Kind, record.Do = KindStepFailed, SetTimer{o.seq, time.Millisecond}
+		rec.Attempt, rec.Error, rec.RetryIn = res.attempt-1, res.err, time.Millisecond.String()
 	case res.err != nil:
 		record.Kind, rec.Stack = KindStepFailed, res.err.stack
 		record.Do = failStep(&rec, o, res)

@@ -177,8 +177,8 @@ type Divergence struct {
 	Input string `json:"input,omitempty"`
 	// Risk says what could happen if a person lets the run continue despite InputAstray.
 	Risk string `json:"risk,omitempty"`
-	// Remedy has a line for each command with which a person can answer InputAstray. It is empty for a run with
-	// older rules.
+	// Remedy has a line for each command with which a person can answer InputAstray. It is empty if there is a
+	// Risk.
 	Remedy string `json:"remedy,omitempty"`
 
 	atCall   bool // the code has asked for another operation than the history records

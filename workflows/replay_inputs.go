@@ -24,7 +24,7 @@ const (
 	InputMoved = "moved"
 	// InputAstray says that an unfinished step or other call may get a new effect id after a change of the code, or
 	// that other work may get the call's id. The run is paused until the workflow's code matches the history again,
-	// or a ChangeAnswer covers the call. In a run with older rules, a retry must accept RiskRepeat instead.
+	// or a ChangeAnswer covers the call. If the Divergence has a Risk, a retry must accept RiskRepeat instead.
 	InputAstray = "astray"
 )
 
@@ -105,19 +105,30 @@ func (m *machine) cutInputs(cut, firstFailure event.Revision, isRetry bool) {
 // compareInputs compares the inputs of the workflow's new calls, such as steps, with the history. It stops
 // the code if a difference must pause the run. None of these calls has started yet.
 func (m *machine) compareInputs() {
-	c := &m.inputs
-	if len(c.asked)+len(c.recorded) == 0 || m.halt != nil {
+	if m.halt != nil {
 		return
+	}
+	d := m.findDifference()
+	if d == nil {
+		d = m.findDroppedAtContinuation()
+	}
+	if d != nil {
+		m.fail(&fault{reason: reasonDivergence, details: d, err: d, keepsInputs: true})
+	}
+}
+
+func (m *machine) findDifference() *Divergence {
+	c := &m.inputs
+	if len(c.asked)+len(c.recorded) == 0 {
+		return nil
 	}
 	missing := m.findMissing()
 	astray := m.findAstray()
 	d := cmp.Or(m.findMoved(c.takeAsked(), astray), m.misplacedSignal(), astray)
 	if c.strict {
-		d = cmp.Or(d, missing, c.firstChange())
+		return cmp.Or(d, missing, c.firstChange())
 	}
-	if d != nil {
-		m.fail(&fault{reason: reasonDivergence, details: d, err: d, keepsInputs: true})
-	}
+	return d
 }
 
 // findAstray describes the first unfinished call, such as a step, whose effect id may no longer belong to the same work.

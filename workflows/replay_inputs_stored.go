@@ -19,37 +19,6 @@ import (
 //  2. The call has another input, although finished calls of its name exist and are all unchanged. If the
 //     code skips an item of a list, the next item gets its id.
 
-// acceptance tracks whether an operator has accepted the risk of a changed effect id.
-type acceptance struct {
-	// paused is true if the run was last paused because an effect id might belong to other work (InputAstray).
-	paused bool
-	// This is the revision at which an operator last accepted the risk of a changed effect id (InputAstray), or 0.
-	// The acceptance covers all calls that were recorded earlier.
-	accepted event.Revision
-	// renewed maps a call's number to the revision at which the call got a new effect id.
-	renewed map[uint64]event.Revision
-}
-
-// read tracks the pauses and resumes in the history, to learn whether an operator has accepted the risk of
-// repeated work. The operator's acceptance cannot be an ordinary input, because the replay would halt
-// before it got to that input.
-func (p *acceptance) read(kind string, e *event.Recorded) {
-	if kind != KindPaused && kind != KindResumed {
-		return
-	}
-	var note struct {
-		Details struct {
-			Input  string `json:"input"`
-			Accept Risks  `json:"accept"`
-		} `json:"details"`
-	}
-	_ = decode(e.Data, &note) // other pauses have other details
-	if p.paused && note.Details.Accept&RiskRepeat != 0 {
-		p.accepted = e.Revision
-	}
-	p.paused = note.Details.Input == InputAstray
-}
-
 // guessAstray describes the first call, such as a step, whose effect id may no longer belong to the same
 // work. If an operator has accepted that risk for a step, the step gets a new id instead.
 func (m *machine) guessAstray() *Divergence {

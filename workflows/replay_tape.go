@@ -71,6 +71,15 @@ func (m *machine) forgetsLoss(inputs []recorded) bool {
 	return slices.ContainsFunc(inputs, func(r recorded) bool { return r.kind == KindWorkerLost && m.replay.undone[r.revision] != 0 })
 }
 
+// resolvesStep reports whether the inputs contain a result or an error that a person has given to a step, and that the
+// run keeps.
+//
+// The workflow's code must not get that input together with a later reset. The input would be applied last, so the reset
+// would first record a start of the step that never happens.
+func (m *machine) resolvesStep(inputs []recorded) bool {
+	return slices.ContainsFunc(inputs, func(r recorded) bool { return r.kind == KindStepResolved && m.replay.undone[r.revision] == 0 })
+}
+
 // isFull reports whether the buffered groups of inputs are complete and can be replayed. The argument is the kind
 // of the next input.
 func (t *tape) isFull(next string) bool {
@@ -218,7 +227,7 @@ func (m *machine) playEnd(t *tape, now time.Time) {
 			played = called
 			// Join the remaining inputs only if that is safe. If the workflow's code gets them all at once,
 			// it may number its steps in another order.
-			if rest := t.inputs[begin:]; !m.lacksStep(rest) && !m.hasPassed() && !m.forgetsLoss(rest) {
+			if rest := t.inputs[begin:]; !m.lacksStep(rest) && !m.hasPassed() && !m.forgetsLoss(rest) && !m.resolvesStep(rest) {
 				break
 			}
 		}

@@ -37,7 +37,7 @@ func TestByRules1AnEndWithUnreadEntriesLooksAgain(t *testing.T) {
 				// The signal comes while the end is on its way.
 				sent := false
 				w.OnAdvance(func(a *workflows.Advance) workflowstest.Fate {
-					if !sent {
+					if !sent && a.Advance > 1 {
 						sent = true
 						go func() { _ = w.Signal("r", "word", "late") }()
 						return workflowstest.Fate{Refuse: event.Errorf(event.CodeCheckFailed, "entries were not consumed")}
@@ -48,7 +48,7 @@ func TestByRules1AnEndWithUnreadEntriesLooksAgain(t *testing.T) {
 				if got := completed[string](w, "r"); got != c.want || calls != 1 {
 					t.Errorf("got %q after %d calls", got, calls)
 				}
-				history := []string{"started", "signal.received", "step.completed", "completed"}
+				history := []string{"started", "ids.recorded", "signal.received", "step.completed", "completed"}
 				if !c.take {
 					history = append(history, "unhandled") // names the unread signal
 				}

@@ -25,17 +25,17 @@ var threeSteps = workflows.Define("three", 1, func(ctx workflows.Context, in int
 })
 
 // The start is the fourth commit.
-func TestThreeStepsCostThreeAdvances(t *testing.T) {
+func TestThreeStepsCostFourAdvances(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.start("three", "r", 1)
 		if got := completed[int](w, "r"); got != 112 {
 			t.Errorf("result %d", got)
 		}
-		want := []string{"started", "step.completed", "step.completed", "step.completed", "completed"}
+		want := []string{"started", "ids.recorded", "step.completed", "step.completed", "step.completed", "completed"}
 		if got := w.kinds("r"); !slices.Equal(got, want) {
 			t.Errorf("history %q", got)
 		}
-		if got := w.Advances(); got != 3 {
+		if got := w.Advances(); got != 4 {
 			t.Errorf("%d advances", got)
 		}
 	}, threeSteps)

@@ -57,6 +57,8 @@ type task struct {
 
 	state   atomic.Int32 // whether the attempt waits, has begun or was withdrawn; see taskWaits
 	hasSlot atomic.Bool
+	// idStored is closed when the history has the step's effect id. It is nil if the history had the id at once.
+	idStored <-chan struct{}
 	// These fields track a step function that may never return; see task_abandon.go. The first flag is set just before
 	// the function is called, and task.began is valid from then on. The channel is closed when task.run returns.
 	called, abandoned atomic.Bool
@@ -85,6 +87,7 @@ type result struct {
 	effects      managers.Effects
 	heartbeat    json.RawMessage  // the latest heartbeat details
 	goesOn       bool             // the attempt has not ended, or its end does not count
+	postponed    bool             // an at-most-once step has not begun, and is left to the next host
 	pauses       bool             // err pauses the run: the result was refused, or too large and uncaught
 	lasting      bool             // the cluster has refused the effects, and a retry cannot help
 	suspect      string           // set if the step may have crashed a worker; see StepRecord.Suspect
@@ -139,11 +142,12 @@ func (r *live) newTask(o *op) *task {
 func (r *live) start(t *task) {
 	r.tasks[t.seq] = t
 	r.h.markActive(r)
+	r.holdUntilStored(t)
+	t.joinStarts()
 	if t.step.remote != nil {
 		t.goHoldingInput()
 		return
 	}
-	t.joinStarts()
 	r.h.tasks.Go(t.run)
 }
 

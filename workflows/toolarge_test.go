@@ -87,7 +87,7 @@ func TestAnAdvanceThatIsRefusedBlocksTheRunAndNotItsStep(t *testing.T) {
 			t.Errorf("blocked by %s: %s", reason, details)
 		}
 		time.Sleep(10 * time.Hour)
-		if got := w.kinds("r"); ran.Load() != 1 || !slices.Equal(got, []string{"started", "paused"}) {
+		if got := w.kinds("r"); ran.Load() != 1 || !slices.Equal(got, []string{"started", "ids.recorded", "paused"}) {
 			t.Errorf("the step ran %d times, history %q", ran.Load(), got)
 		}
 		tooLarge = false
@@ -130,7 +130,7 @@ func TestARunWhoseAdvanceIsRefusedIsBlockedOnce(t *testing.T) {
 		w.start("takes", "r", nil)
 		var want []string
 		for i := range 3 {
-			time.Sleep(100 * time.Millisecond) // before the step's id gets a commit of its own
+			time.Sleep(100 * time.Millisecond)
 			want = append(want, fmt.Sprint(i))
 			if err := w.Signal("r", "s", fmt.Sprint(i)); err != nil {
 				t.Fatal(err)
@@ -140,7 +140,7 @@ func TestARunWhoseAdvanceIsRefusedIsBlockedOnce(t *testing.T) {
 			t.Errorf("blocked by %s", reason)
 		}
 		time.Sleep(10 * time.Minute)
-		if got, want := w.kinds("r"), []string{"started", "signal.received", "paused", "step.completed"}; !slices.Equal(got, want) {
+		if got, want := w.kinds("r"), []string{"started", "ids.recorded", "signal.received", "paused", "step.completed"}; !slices.Equal(got, want) {
 			t.Errorf("history %q, want %q", got, want)
 		}
 		refuses = false

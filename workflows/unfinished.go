@@ -2,6 +2,7 @@ package workflows
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/workflows/internal/unfinished"
@@ -52,6 +53,34 @@ func (u Unfinished) String() string {
 		text += fmt.Sprintf(" (%d times)", u.Count)
 	}
 	return text
+}
+
+// UnfinishedGroup is the unfinished work that needs the same treatment by a person.
+type UnfinishedGroup struct {
+	Name   string // "in doubt", "owed" or "unread"
+	Advice string // a sentence that says what to do
+	Work   []Unfinished
+}
+
+// GroupUnfinished sorts work into the groups "in doubt", "owed" and "unread", in that order. It leaves out empty groups.
+// Work of an unknown kind is in doubt.
+func GroupUnfinished(list []Unfinished) []UnfinishedGroup {
+	inDoubt := UnfinishedGroup{Name: "in doubt", Advice: "Check in the other system whether this has taken effect."}
+	owed := UnfinishedGroup{Name: "owed", Advice: "Check whether this is still needed. A later run may have done it, or may owe it too."}
+	unread := UnfinishedGroup{Name: "unread", Advice: "Check whether the run should have reacted to this."}
+	for _, u := range list {
+		group := &inDoubt
+		switch u.Kind {
+		case unfinished.CompensationOwed, unfinished.CompensationFailed, unfinished.StepNotBegun, unfinished.StepFailing,
+			unfinished.ChildNotAwaited:
+			group = &owed
+		case unfinished.ChildFailureUnread, unfinished.StepFailureUnread, unfinished.BranchFailureUnread, unfinished.SignalDropped,
+			unfinished.SignalLostInRace:
+			group = &unread
+		}
+		group.Work = append(group.Work, u)
+	}
+	return slices.DeleteFunc([]UnfinishedGroup{inDoubt, owed, unread}, func(g UnfinishedGroup) bool { return len(g.Work) == 0 })
 }
 
 // ForgottenFailures counts the failed runs of a workflow that retention has deleted before anyone resolved

@@ -65,22 +65,17 @@ func (m *machine) noteRefusedCall(o *op) {
 }
 
 // noteInterruption is called when an operation ends with an error. If the workflow's own code has canceled the
-// operation, the interruption counts only if the function fails.
+// operation, the interruption counts unless the run succeeds.
 func (m *machine) noteInterruption(o *op) {
 	switch {
 	case !o.canceled || !o.inDoubt || !m.reportsInterruptions():
 	case m.cancelled:
 		m.unfinished.add(unfinished.CallInterrupted, o.name, 1)
 	default:
-		m.unfinished.interrupted = append(m.unfinished.interrupted, o.name)
-	}
-}
-
-// noteFunctionFailure makes the interrupted calls count before the run has ended. A cancel, a timeout or a termination
-// during the cleanup can still give the run another status than Failed.
-func (m *machine) noteFunctionFailure() {
-	if !m.cancelled {
-		m.unfinished.hasFailed = true
+		if m.unfinished.interrupted == nil {
+			m.unfinished.interrupted = map[string]int{}
+		}
+		m.unfinished.interrupted[o.name]++
 	}
 }
 

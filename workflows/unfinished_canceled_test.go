@@ -50,7 +50,7 @@ func TestACancelReportsTheCallsThatMayHaveTakenEffect(t *testing.T) {
 			_, _ = pay.Do(ctx, 1)
 			return first.Get(ctx)
 		}},
-		"canceled by the code": {code: func(ctx flow, _ int) (int, error) {
+		"canceled by the code": {want: reported, code: func(ctx flow, _ int) (int, error) {
 			limited, cancel := workflows.WithTimeout(ctx, time.Second)
 			defer cancel()
 			_, _ = pay.Do(limited, 0)

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
@@ -26,9 +25,9 @@ type unfinishedWork struct {
 	made     []uint64                // the numbers of the calls that the code has made
 	steps    failedSteps
 
-	lateReceivers []*op    // coroutines that received a signal and returned after they had lost a race
-	interrupted   []string // names of the calls that the code has canceled, and that may have taken effect
-	hasFailed     bool     // the function has failed before any cancel of the run
+	lateReceivers []*op // coroutines that received a signal and returned after they had lost a race
+	// interrupted counts, by name, the calls that the code has canceled, and that may have taken effect.
+	interrupted map[string]int
 }
 
 type workName struct{ kind, name string }
@@ -145,8 +144,6 @@ func (m *machine) takeUnfinished(changes []foreign.Unfinished) {
 			}
 		case unfinished.ChildFailureUnread: // SDKs use this kind for steps too
 			u.setRead(u.failures[c.Seq], c.Add < 0)
-		case unfinished.FunctionFailed:
-			m.noteFunctionFailure()
 		case unfinished.ChildNotAwaited:
 			if o := m.ops[c.Seq]; o != nil {
 				o.awaited = c.Add < 0
@@ -188,23 +185,21 @@ func (r *live) reportUnfinished(a *Advance) {
 	}
 	if byCode {
 		r.reportOpenCalls(&report, succeeds)
-		if n := r.m.droppedCalls(); n > 0 {
+		if n := len(r.m.droppedCalls()); n > 0 {
 			report.add(unfinished.CallDropped, "", n)
 		}
 	}
 	if succeeds {
 		r.m.unfinished.reportLostSignals(&report)
+	} else {
+		for name, n := range r.m.unfinished.interrupted {
+			report.add(unfinished.CallInterrupted, name, n)
+		}
 	}
 	if end == nil && r.m.hasCompensated() {
 		report.add(unfinished.Compensating, "", 1)
 	}
-	fails := end != nil && end.Status == Failed
-	if fails || r.m.unfinished.hasFailed {
-		for _, name := range r.m.unfinished.interrupted {
-			report.add(unfinished.CallInterrupted, name, 1)
-		}
-	}
-	if fails {
+	if end != nil && end.Status == Failed {
 		a.ExpectedError = r.m.expects(end.Err) && !r.m.hasOtherFailure()
 	}
 	a.Unfinished = report.items()
@@ -242,25 +237,6 @@ func (r *live) hasBegun(o *op) bool {
 	}
 	isOwn := func(res *result) bool { return res != nil && res.seq == o.seq }
 	return slices.ContainsFunc(r.results, isOwn) || slices.ContainsFunc(r.front, func(p pending) bool { return isOwn(p.result) })
-}
-
-// droppedCalls counts the recorded calls, such as steps, that the current code has not made. It skips the
-// code's reaction to a retried failure, which the retry drops on purpose.
-func (m *machine) droppedCalls() int {
-	u := &m.unfinished
-	if len(u.recorded) == 0 || !m.hashed() {
-		return 0
-	}
-	dropped := map[ids.Hash]bool{}
-	for _, id := range u.recorded {
-		if !m.followsRetriedFailure(id.at) {
-			dropped[id.hash] = true
-		}
-	}
-	for _, seq := range u.made {
-		delete(dropped, m.ids.bySeq[seq].hash)
-	}
-	return len(dropped)
 }
 
 // items returns the counts of unfinished work, sorted by kind and name. It merges the names beyond

@@ -207,3 +207,24 @@ func TestARecordedCallThatNewCodeDropsIsUnfinishedWork(t *testing.T) {
 		})
 	}
 }
+
+func TestUnfinishedWorkFormsThreeGroups(t *testing.T) {
+	t.Parallel()
+	var list []workflows.Unfinished
+	for _, kind := range []string{"signal_dropped", "compensation_failed", "call_open", "of_a_later_release"} {
+		list = append(list, workflows.Unfinished{Kind: kind})
+	}
+	var got []string
+	for _, group := range workflows.GroupUnfinished(list) {
+		for _, u := range group.Work {
+			got = append(got, group.Name+": "+u.Kind)
+		}
+	}
+	const want = "in doubt: call_open, in doubt: of_a_later_release, owed: compensation_failed, unread: signal_dropped"
+	if got := strings.Join(got, ", "); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if groups := workflows.GroupUnfinished(list[:1]); len(groups) != 1 {
+		t.Errorf("one item forms %d groups", len(groups))
+	}
+}

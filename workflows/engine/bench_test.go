@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// A node's work for a run of three steps: four commits, in entries of 64.
+// A node's work for a run of three steps, without the commit of its first id: four commits, in entries of 64.
 func BenchmarkRunOfThreeSteps(b *testing.B) {
 	var now int64
 	p := newPlant(b, &now)

@@ -136,7 +136,7 @@ func (t *troubles) look(v *core.View, now int64) (more bool, err error) {
 		if r.Is(rows.FlagPaused) {
 			t.changed(note.OfRun(r))
 		}
-		if r.Status.IsFailure() || r.LeftUnfinished() || r.Is(rows.FlagBlocked) || r.Marked(rows.MarkFailing) {
+		if r.Status.IsFailure() || r.LeftUnfinished() || r.Is(rows.FlagBlocked) || r.Marked(rows.MarkFailing) || failures.IsCanceledButPaused(r) {
 			n += failureWeight
 			if err := t.adopt(v, r, now); err != nil {
 				return false, err

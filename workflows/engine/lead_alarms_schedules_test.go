@@ -38,9 +38,9 @@ func TestAPausedRunThatHoldsUpItsScheduleIsAnAlarm(t *testing.T) {
 			if overlap == edriv1.ScheduleSpec_CANCEL_OTHER {
 				o.Must(&edriv1.Op{Op: &edriv1.Op_DeleteSchedule{DeleteSchedule: &edriv1.DeleteSchedule{Name: "nightly"}}})
 				o.pass(time.Second)
-			} else {
-				o.Must(terminateRun(id, ""))
+				o.expectAlarm("canceled while paused")
 			}
+			o.Must(terminateRun(id, ""))
 			o.expectAlarm()
 		})
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A worker's first commit records a run's replay rules, but the first steps start before that commit. So the leader
-// commits the rules itself if a worker disappears while it holds such a run. The state machine then knows that the run
-// may have begun, and by which rules. Test clusters also use this to give runs older rules (Engine.TestRules).
+// A worker's first commit records a run's replay rules, but a worker of 0.7.0 starts steps before that commit. So the
+// leader commits the rules itself if a worker disappears while it holds such a run. The state machine then knows that
+// the run may have begun, and by which rules. Test clusters also use this to give runs older rules (Engine.TestRules).
 
 // checkRules refuses a worker that would not begin runs with the newest replay rules.
 func checkRules(w *workflows.Worker) error {

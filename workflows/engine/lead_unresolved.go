@@ -67,7 +67,7 @@ func (x *failureIndex) observe(noted any) {
 	var fails bool
 	switch n := noted.(type) {
 	case note.Run:
-		number, fails = n.Number, n.Blocked || n.Unfinished || rows.Status(n.Is).IsFailure()
+		number, fails = n.Number, n.Blocked || n.Paused || n.Unfinished || rows.Status(n.Is).IsFailure()
 	case note.Step:
 		number, fails = n.Number, n.Again
 	case note.Latest:

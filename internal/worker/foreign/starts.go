@@ -14,7 +14,8 @@ type Starts struct {
 	mu   sync.Mutex
 	open int
 	// finished is nil until Finish is called. It gets a token when no start is open any more.
-	finished chan struct{}
+	finished  chan struct{}
+	finishing chan struct{} // closed by Finish; nil until it is needed
 }
 
 // Begin counts a start before it is recorded. It returns nil after Finish: then the start must not be recorded.
@@ -49,10 +50,25 @@ func (s *Starts) notifyLocked() {
 	}
 }
 
+// Finishing returns a channel that is closed when Finish is called.
+func (s *Starts) Finishing() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.finishingLocked()
+}
+
+func (s *Starts) finishingLocked() chan struct{} {
+	if s.finishing == nil {
+		s.finishing = make(chan struct{})
+	}
+	return s.finishing
+}
+
 // Finish refuses further starts, and waits until the open ones have ended, or until ctx ends. Call it once.
 func (s *Starts) Finish(ctx context.Context) {
 	s.mu.Lock()
 	s.finished = make(chan struct{}, 1)
+	close(s.finishingLocked())
 	s.notifyLocked()
 	s.mu.Unlock()
 	select {

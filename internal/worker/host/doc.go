@@ -22,7 +22,8 @@
 //  4. The host has no rights: it calls the cluster that Serve is given.
 //  5. Silence is counted in ticks, so a host that was frozen blames no worker.
 //  6. A bad value fails only the run, attempt or delivery that its line names (refuse.go).
-//  7. Before a planned stop, FinishStarts lets each recorded at-most-once step reach its SDK.
+//  7. Before a planned stop, FinishStarts lets each recorded at-most-once step reach its SDK. A step without a
+//     slot is recorded as not begun instead, and the next host runs it.
 //
 // outbox.mu may be taken while conn.mu is held. session.mu is held alone.
 package host

@@ -165,6 +165,33 @@ func TestAPlannedStopFailsNoStepWithOneAttempt(t *testing.T) {
 	})
 }
 
+func TestAPlannedStopLeavesAStepWithOneAttemptThatHasNoSlot(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		const hello = workflowW + `,"steps":1`
+		code := func(f *flow) {
+			first, second := f.begin(`"op":"step","name":"a","retry":{"attempts":1}`), f.begin(`"op":"step","name":"b","retry":{"attempts":1}`)
+			f.returns("[%s,%s]", f.get(first), f.get(second))
+		}
+		old := h.dial(ctx, script{hello: hello, code: code}).greet()
+		synctest.Wait()
+		h.start("r", "")
+		running := old.next("step")
+		finishing, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		h.host.FinishStarts(finishing)
+		equal(t, finishing.Err(), nil)
+		time.Sleep(10 * time.Millisecond) // the step's next start must be left to the next host
+		stop()
+		old.next("bye")
+
+		h.host = host.New(slog.New(slog.DiscardHandler))
+		h.connect(script{hello: holding(hello, 0, running), code: code, step: func(b body) string { return fmt.Sprintf(`"value":%d`, b.Attempt) }})
+		h.returns("r", "[1,1]")
+	})
+}
+
 func TestAnAttachedAttemptKeepsItsAge(t *testing.T) {
 	inMemory(t, func(t *testing.T, h *harness) {
 		old := h.connect(script{code: onceThenAgain})

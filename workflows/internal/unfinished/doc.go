@@ -29,13 +29,10 @@ const (
 	StepFailing = "step_failing"
 	// CallDropped is a recorded call without a result, which new code has not made again.
 	CallDropped = "call_dropped"
-	// CallInterrupted is a step or request that the run's ending has cut off, and that may have taken effect.
+	// CallInterrupted is a step or request that the run's code or its ending has cut off, and that may have taken effect.
 	CallInterrupted = "call_interrupted"
 	// CallOpen is a step or request that is open. It stays listed if the run is stopped without its code.
 	CallOpen = "call_open"
-	// FunctionFailed says that the workflow's function has failed, and that its cleanup begins. Only an SDK reports it
-	// to its host, and no list has it.
-	FunctionFailed = "function_failed"
 	// CauseCompensated says that the run has the effect ids of a run that has compensated. Only apply reports it.
 	CauseCompensated = "cause_compensated"
 	// SignalDropped is the signal of a start that the run has neither read nor passed on. Only apply reports it.

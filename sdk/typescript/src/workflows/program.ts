@@ -48,7 +48,6 @@ async function compensate(copy: Copy, error: Message): Promise<Message> {
   const failed: string[] = [];
   const { branches, compensations } = copy;
   let undoing = false;
-  copy.unfinished.count("function_failed", "", 1);
   if (branches.needStop()) await branches.stop();
   while (compensations.length > 0 || branches.release()) {
     for (let undo = compensations.pop(); undo; undo = compensations.pop()) {

@@ -9,7 +9,7 @@ import { onFirstUse } from "../runtime/awaited-promises.js";
 const maxChanges = 5000;
 const maxNameLength = 200;
 
-type Counted = "compensation_owed" | "compensation_failed" | "branch_failure_unread" | "function_failed";
+type Counted = "compensation_owed" | "compensation_failed" | "branch_failure_unread";
 
 interface Change {
   kind: string;

@@ -211,14 +211,14 @@ func (x *execution) closeChildren(number uint64) error {
 
 // terminateForParent terminates a child, given the number of its ended parent.
 //
-// A worker begins a run's first steps before its first commit, so the cluster cannot know them. If the parent has the
+// Below feature.UnfinishedStays, a worker may begin a run's first steps before its first commit. If the parent has the
 // defaults of 0.7, such a child is listed with an open call that has no name.
 func (x *execution) terminateForParent(number uint64, child *rows.Run) error {
 	parent, err := x.Run(number)
 	if err != nil {
 		return err
 	}
-	mayHaveBegun := child.Advance == 0 && !child.Is(rows.FlagDelayed) && !child.Queued()
+	mayHaveBegun := x.tx.Feature() < feature.UnfinishedStays && child.Advance == 0 && !child.Is(rows.FlagDelayed) && !child.Queued()
 	if mayHaveBegun && parent != nil && parent.Marked(rows.MarkRules7) && !child.Marked(rows.MarkUnfinished) {
 		failures.PutUnfinished(x.tx, child, rows.UnfinishedWork{{Kind: unfinished.CallOpen, Count: 1}})
 	}

@@ -123,7 +123,7 @@ func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
 		}
 	}
 	r.Next, r.Dirty = next.Number, true
-	if err := cmp.Or(waits.CopyBacklog(x.tx, r, next), failures.PassUnfinished(x.tx, r, next, o.Retry != nil), x.supersede(last, false)); err != nil {
+	if err := cmp.Or(waits.CopyBacklog(x.tx, r, next), failures.PassUnfinished(x.tx, r, next, &o), x.supersede(last, false)); err != nil {
 		return nil, err
 	}
 	if !o.Drop {

@@ -56,7 +56,8 @@ func (m *Machine) table() []core.Row {
 			NeedsIn(func(v *core.View, o runop.RetryStep) ([]core.Right, error) {
 				return rights.OnRun(core.Control, v, o.Target)
 			}),
-		core.Op(ops.ResetRun, "reset_run", runop.DecodeReset, runop.CheckReset, execute(m, byID(core.Control, (*execution).reset))).NeedsIn(rights.ToReset),
+		core.Op(ops.ResetRun, "reset_run", runop.DecodeReset, runop.CheckReset, execute(m, byID(core.Control, (*execution).reset))).
+			SinceFor(runop.LevelOfReset).NeedsIn(rights.ToReset),
 		core.Op(ops.CompleteStep, "complete_step", runop.DecodeComplete, runop.CheckComplete, execute(m, byID(core.Control, (*execution).complete))).
 			NeedsIn(func(v *core.View, o runop.Complete) ([]core.Right, error) {
 				return rights.OnRun(core.Control, v, o.Target)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -72,43 +73,23 @@ func TakeUnfinished(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	return err
 }
 
-// PassUnfinished moves r's list of unfinished work to the run that retries or resets r. This keeps the list even if the
-// new run is terminated before its worker reports one.
+// PassUnfinished decides which run has r's unfinished work after a retry or reset has replaced r.
 //
-// After a reset, the compensations that r still owes stay in r's list. For example, the new run may charge a card
-// again, and its compensations would undo only the new charge. The open calls stay too, because they may take effect
-// although the new run never makes them.
-func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
-	list, err := UnfinishedOf(tx, r)
-	hadEnded := next.First == next.Number
-	keepsDebts := hadEnded || next.Events == 1 || len(list.Only(unfinished.Compensating)) > 0
-	var stays, moves rows.UnfinishedWork
-	for _, u := range list {
-		switch {
-		case retry:
-			moves = append(moves, u)
-		case isUnreadFailure(u) && hadEnded && passesUnreadFailure(r):
-			stays = append(stays, u) // until PassUnreadFailure moves it
-		case u.Kind == unfinished.CallOpen && !hadEnded:
-			u.Kind = unfinished.CallInterrupted
-			stays = append(stays, u)
-		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CallInterrupted,
-			u.Kind == unfinished.CallOpen, u.Kind == unfinished.CompensationOwed && keepsDebts:
-			stays = append(stays, u)
-		case u.Kind != unfinished.CauseCompensated || next.Events > 1:
-			// Pass on the warning about reused effect ids (CauseCompensated) too. Only a reset to the run's start drops
-			// it, because all work then gets new effect ids.
-			moves = append(moves, u)
-		}
+// The new run replays all the calls of r if the operation is a retry, or a reset that discards only compensations. Its
+// worker then reports the same work until it is done, so the list moves. After any other reset, nobody can tell which
+// items the new run settles: its refund may undo only its own charge. So the list stays with r.
+func PassUnfinished(tx *core.Tx, r, next *rows.Run, o *runop.Reset) error {
+	if tx.Feature() < feature.UnfinishedStays {
+		return passByKind(tx, r, next, o.Retry != nil)
 	}
-	if r.Marked(rows.MarkDismissed) {
-		next.Marks &^= rows.MarkRepeatsUnread
-	}
+	moves := o.Retry != nil || o.Decisions != nil && o.Decisions.OnlyCompensations
 	next.Marks &^= rows.MarkUnfinished | rows.MarkOutlives | rows.MarkExpected | rows.MarkCompensated
-	PutUnfinished(tx, r, stays)
-	PutUnfinished(tx, next, moves)
-	if err != nil {
-		return err
+	if !moves {
+		next.Marks &^= rows.MarkRepeatsUnread
+		return nil
 	}
-	return PassUnreadFailure(tx, r, next)
+	list, err := UnfinishedOf(tx, r)
+	DropUnfinished(tx, r)
+	PutUnfinished(tx, next, list)
+	return err
 }

@@ -11,9 +11,10 @@ import (
 	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
-// A child's failure is listed with its parent, if the parent never reads it. A repair can replace that parent by a run
-// whose history lacks the failure, so no worker reports it again. The new run therefore inherits that item of unfinished
-// work, and has rows.MarkRepeatsUnread. It keeps the item until it starts such a child again, or succeeds.
+// A child's failure is listed with its parent, if the parent never reads it.
+//
+// Below feature.UnfinishedStays, a run that replaces that parent inherits the item, and has rows.MarkRepeatsUnread. It keeps
+// the item until it starts such a child again, or succeeds. All functions after CountUnreadFailure serve such runs.
 
 // CountUnreadFailure makes sure that a person sees a child's failure that the parent never read. If the ending parent's
 // unread input e is such a failure, it is added to the parent's list of unfinished work.
@@ -45,7 +46,7 @@ func passesUnreadFailure(r *rows.Run) bool {
 // PassUnreadFailure moves the unread failures that an ended run r is listed with to the run that repeats r's work. It
 // merges them into one item.
 func PassUnreadFailure(tx *core.Tx, r, next *rows.Run) error {
-	if !passesUnreadFailure(r) {
+	if !passesUnreadFailure(r) || tx.Feature() >= feature.UnfinishedStays {
 		return nil
 	}
 	list, err := UnfinishedOf(tx, r)

@@ -83,12 +83,17 @@ func MayFail() (prefixes [][]byte) {
 // FailureState returns the state of a run's unresolved failure, or "" if the run has none.
 func FailureState(v *core.View, r *rows.Run) (workflows.FailureState, error) {
 	switch {
-	case r.Status == rows.StatusRunning && r.Is(rows.FlagBlocked):
+	case r.Status == rows.StatusRunning && r.Is(rows.FlagBlocked), IsCanceledButPaused(r):
 		return workflows.FailurePaused, nil
 	case r.Marked(rows.MarkFailing):
 		return workflows.FailureRetrying, nil
 	}
 	return EndedState(func(key []byte) ([]byte, error) { return v.Get(rows.Table, key) }, r)
+}
+
+// IsCanceledButPaused reports whether a run cannot carry out its cancel until a person resumes it.
+func IsCanceledButPaused(r *rows.Run) bool {
+	return r.Status == rows.StatusRunning && r.Is(rows.FlagPaused) && r.Is(rows.FlagCanceling)
 }
 
 // hasSucceededUndisturbed reports whether a run has completed or continued as new, and nobody has canceled it. Only the
@@ -134,6 +139,10 @@ func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 	}
 	if state == workflows.FailurePaused {
 		p := LastPause(v, r)
+		if !r.Is(rows.FlagBlocked) {
+			u.Time, u.ErrorType, u.Error = p.stamp, "canceled", "canceled while paused: the run ends, and compensates, only when you resume it"
+			return u, nil
+		}
 		u.Time, u.Error = p.stamp, cmp.Or(p.Fault, p.reason)
 		u.ErrorType, _, _ = strings.Cut(u.Error, ": ")
 		if p.reason != history.PausedByStep || !r.Marked(rows.MarkFailing) {

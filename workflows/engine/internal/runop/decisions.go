@@ -2,6 +2,7 @@ package runop
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -9,16 +10,19 @@ import (
 
 // Decisions protects a retry or reset against an outdated plan. It records whether the run was dismissed or canceled
 // when the plan was made. The state machine refuses the plan if that has changed. Decisions also says what happens to
-// the run's updates.
+// the run's updates and to its unfinished work.
 //
 // It is encoded in ResetRun.decisions. The protobuf fields are:
 //
-//	1 always true | 2 dismissed | 3 canceling | 4 repeated reopened | 5 repeated dropped | 6 older
+//	1 always true | 2 dismissed | 3 canceling | 4 repeated reopened | 5 repeated dropped | 6 older |
+//	7 only compensations
 type Decisions struct {
 	Dismissed, Canceling bool
 	Older                bool     // the person accepts that the id has had later runs
 	Reopened             []string // ids of updates that the new run answers again
 	Dropped              []string // ids of updates that the new run does not have
+	// OnlyCompensations says that a reset discards no call except compensations. It needs feature.UnfinishedStays.
+	OnlyCompensations bool
 }
 
 func (d *Decisions) encode() []byte {
@@ -32,7 +36,7 @@ func (d *Decisions) encode() []byte {
 	for _, id := range d.Dropped {
 		b = wire.AppendBytes(b, 5, id)
 	}
-	return wire.AppendBool(b, 6, d.Older)
+	return wire.AppendBool(wire.AppendBool(b, 6, d.Older), 7, d.OnlyCompensations)
 }
 
 // Check refuses a retry or reset if the run was dismissed or canceled after the node had planned it. The node then
@@ -42,6 +46,22 @@ func (d *Decisions) Check(r *rows.Run) error {
 		return event.Errorf(event.CodeRevisionConflict, "run %s was dismissed or canceled since its repair was planned", r.Name())
 	}
 	return nil
+}
+
+// LevelOfReset returns the feature level that a retry or reset needs. It includes the retries of children.
+func LevelOfReset(o Reset) uint32 {
+	if o.Decisions != nil && o.Decisions.OnlyCompensations {
+		return feature.UnfinishedStays
+	}
+	level := uint32(feature.First)
+	if o.Retry != nil {
+		for _, work := range o.Retry.Work {
+			if work.Retry != nil {
+				level = max(level, LevelOfReset(*work.Retry))
+			}
+		}
+	}
+	return level
 }
 
 func decodeDecisions(field *wire.Fields) *Decisions {
@@ -62,6 +82,8 @@ func decodeDecisions(field *wire.Fields) *Decisions {
 			d.Dropped = append(d.Dropped, string(f.Bytes))
 		case f.Number == 6:
 			f.SetBool(&d.Older)
+		case f.Number == 7:
+			f.SetBool(&d.OnlyCompensations)
 		default:
 			f.Unknown()
 		}

@@ -48,7 +48,7 @@ from .settle import (
 )
 from .sync_code import call_on_thread
 from .turns import Command, Dropped
-from .unfinished import FAILED, FUNCTION_FAILED, OWED, Unfinished
+from .unfinished import FAILED, OWED, Unfinished
 
 _MAX_LINE_BYTES = 2 * MAX_VALUE_BYTES
 _MAX_LINE_COMMANDS = 10_000
@@ -315,7 +315,6 @@ class Copy(Loop):
     async def _fail(self, failure: BaseException) -> None:
         error, failed = encode_code_failure(failure), []
         branches, undoing = Branches(self, self._canceled), False
-        self.unfinished.add(FUNCTION_FAILED, "", 1)
         await branches.stop()
         await self._close_generators()
         while (self.compensations and (not undoing or self.adopts(CHANGE))) or branches.release():

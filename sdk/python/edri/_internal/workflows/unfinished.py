@@ -14,7 +14,6 @@ from .definitions import Step
 
 OWED = "compensation_owed"
 FAILED = "compensation_failed"
-FUNCTION_FAILED = "function_failed"
 _UNREAD = "child_failure_unread"  # also of a step
 _BRANCH_UNREAD = "branch_failure_unread"
 _NOT_AWAITED = "child_not_awaited"
