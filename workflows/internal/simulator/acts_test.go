@@ -56,7 +56,7 @@ type act struct {
 	after time.Duration // since the act before
 	// target and variant choose among what is possible at that time, so an act still fits a shrunk program.
 	target, variant int
-	consent         consent // of a repair
+	accept          workflows.Risks // of a repair
 }
 
 func choose[T any](n int, from []T) (chosen T, ok bool) {
@@ -93,7 +93,7 @@ func (w *world) onRun(a act, fits func(*run) bool, do func(*run) error) error {
 	if !ok {
 		return errNoTarget
 	}
-	w.log("%s %v%v", a.verb, r, a.consent)
+	w.log("%s %v%v", a.verb, r, field("accept", a.accept))
 	return do(r)
 }
 

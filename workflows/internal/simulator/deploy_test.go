@@ -64,11 +64,7 @@ func (w *world) deploy(a act) error {
 	if !w.isStrict() && e == skipStep && !slices.ContainsFunc(own, r.hasResult) {
 		w.excuse("a deploy that looks like a changed input", []*part{open.work}, sharedID)
 	}
-	switch {
-	case w.unasked:
-	case w.isStrict():
-		w.excuseFirstSecond()
-	default:
+	if !w.isStrict() {
 		w.excuseYoungCalls()
 	}
 	w.stopWorker()

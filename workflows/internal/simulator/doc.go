@@ -42,20 +42,19 @@
 // A violation of an invariant is excused only if edri has told an operator, or if the manual states the
 // limit. An excuse covers certain invariants for certain labels:
 //
-//   - If a person has accepted a risk or was warned of it, the run at risk and its descendants are excused.
+//   - If a person has accepted a risk, the run at risk and its descendants are excused.
 //   - After a reset, the work that the reset has discarded may be repeated.
 //   - After a restore, the calls that the backup has not recorded are excused.
 //
 // With rules 7, only these limits excuse a deploy or an ending:
 //
-//   - The deploy comes in a run's first second, before its ids are stored.
 //   - The new code makes another call in the place of a finished one, and differs only in its input or match.
 //   - The run is listed, and a step was interrupted, or a step or compensation has failed.
 //   - A person or an explicit close policy has terminated the run.
 //   - The run is listed, and its grace period has run out.
 //
 // Some scenarios accept no risk in any repair, and have no restore. There the bank may repeat only a call that a reset
-// has listed as getting a new key, and only once for each mention. No warning and no deploy excuses anything.
+// has listed as getting a new key, and only once for each mention. Nothing else excuses a repeat.
 //
 // Other scenarios have wider excuses:
 //

@@ -27,7 +27,7 @@ type scenario struct {
 	acts      []act
 	retention time.Duration
 	rules     version
-	unasked   bool // no repair accepts a risk, so neither a warning nor a deploy excuses anything
+	unasked   bool // no repair accepts a risk, so only the list of a reset excuses a repeat
 }
 
 // isStrict reports whether only the limits of rules 7 excuse a deploy or an ending.
@@ -196,8 +196,7 @@ func (g *generator) acts(program *part) []act {
 func (g *generator) act(v verb, late bool) act {
 	a := act{verb: v, after: time.Duration(g.IntN(10)) * g.unit / 2, target: g.IntN(1000), variant: g.IntN(1000)}
 	if v == retry || v == retryAll || v == reset {
-		a.consent.accept = oneOf(g, 0, 0, workflows.AllRisks, workflows.Risks(g.Uint32())&workflows.AllRisks)
-		a.consent.strict = v == retryAll || !g.oneIn(3)
+		a.accept = oneOf(g, 0, 0, workflows.AllRisks, workflows.Risks(g.Uint32())&workflows.AllRisks)
 	}
 	if late {
 		a.after += 20 * g.unit

@@ -113,9 +113,6 @@ func (w *world) excuseEnding(r *run) {
 		// The cluster cannot list a deferred step.
 		w.excuse("a termination", where(undone, func(p *part) bool { return w.isShown(r) || p.is(lock) }), refundOwed)
 	}
-	if !w.unasked && r.is(workflows.Terminated, workflows.TimedOut) && r.isInFirstSecond() {
-		w.excuse("a run's first second", undone, refundOwed)
-	}
 	if r.hasLostWorkers() {
 		w.excuse("an interrupted step, whose error the code gets", where(undone, func(p *part) bool { return !r.hasResult(p) }), refundOwed)
 	}

@@ -28,22 +28,6 @@ var gaps = map[string]rule{
 	unfinished.StepFailing:        notBooked,
 }
 
-// consent is what a person says about the risks of a repair.
-type consent struct {
-	accept workflows.Risks
-	strict bool // else other risks are only warnings
-}
-
-// covers returns the kinds of risks that the person knows of, if the repair goes on.
-func (c consent) covers() workflows.Risks {
-	if c.strict {
-		return c.accept
-	}
-	return workflows.AllRisks
-}
-
-func (c consent) String() string { return field("accept", c.accept) + field("strict", c.strict) }
-
 // excuseRisks excuses the harms of some kinds of risks in the repair of r.
 func (w *world) excuseRisks(r *run, risks []workflows.Risk, kinds workflows.Risks) {
 	for _, risk := range risks {
@@ -56,23 +40,10 @@ func (w *world) excuseRisks(r *run, risks []workflows.Risk, kinds workflows.Risk
 		}
 		w.log("  risk %v for %v: %s", risk.Kind, named, risk.Why)
 		w.excuse(fmt.Sprint("the risk ", risk.Kind), named.flow.first().walk(), harms[risk.Kind]...)
-		if risk.Kind == workflows.RiskRepeat {
-			w.excuse("a run that goes on beside its repeat", w.wiresToCome(named.flow.first()), begunTwice)
-		}
 		if risk.Kind == workflows.RiskUndone { // the plan says that a cleanup with the same input gets the same id
 			w.excuse("a cleanup that is cut off", named.flow.find(lock), sharedID)
 		}
 	}
-}
-
-// wiresToCome returns the at-most-once steps that no repair can name: they are still ahead of a run that outlives flow.
-func (w *world) wiresToCome(flow *part) (wires []*part) {
-	for _, p := range flow.walk()[1:] {
-		if p.is(spawn) || p.onClose == workflows.CloseAbandon {
-			wires = append(wires, where(p.find(wire), func(p *part) bool { return w.bank.balance(p) == 0 })...)
-		}
-	}
-	return wires
 }
 
 // excuseReset excuses the repeats that a reset asks for. It covers a second refund only if the plan warns of that step.
@@ -84,14 +55,9 @@ func (w *world) excuseReset(r *run, to event.Revision, plan *engine.Plan) {
 			cutOff = append(cutOff, other.flow.walk()...)
 		}
 	}
-	w.excuse("a reset", cutOff, bookedTwice, begunTwice, refundOwed)
+	w.excuse("a reset", cutOff, bookedTwice, refundOwed)
 	named := where(r.flow.find(book, lock), func(p *part) bool { return strings.Contains(repeats, p.refundName()) })
 	w.excuse("a reset's warning", named, refundedTwice)
-	for _, p := range r.flow.find(wire) { // The reset may keep a failure of the step, and discard a later attempt.
-		if slices.Contains(plan.Repeats, "step "+p.label+", which had not finished and is meant to run at most once") {
-			w.excuse("a reset's warning", []*part{p}, begunTwice)
-		}
-	}
 	if strings.Contains(repeats, "any step that was under way") {
 		for _, c := range w.bank.callsWhere(func(c call) bool { return c.refund && r.isUnderWay(c) }) {
 			w.excuse("a reset's warning", []*part{c.work}, refundedTwice)

@@ -13,7 +13,7 @@ import (
 // mend is the person who looks after the paused runs of a release. The person answers their questions, or rolls back.
 func (w *world) mend(a act) error {
 	for _, r := range where(w.runs, func(r *run) bool { return isRunning(r) && r.Paused && !r.hasDiverged() }) {
-		w.log("retry %v: %v", r, w.executeRetry(engine.Retry{Run: r.ID, Number: r.Number, Strict: true}))
+		w.log("retry %v: %v", r, w.executeRetry(engine.Retry{Run: r.ID, Number: r.Number}))
 	}
 	w.pass(time.Second)
 	w.feedUntil(func() bool { return w.lastWhere((*run).hasDiverged) != nil })

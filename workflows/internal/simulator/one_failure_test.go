@@ -116,7 +116,7 @@ func (w *world) playOutage() string {
 	w.do(act{verb: endOutage, after: retryAt - eventAt})
 	if r := w.lastRun(order); r.is(workflows.Failed) {
 		w.log("retry %v", r)
-		ask := engine.Retry{Run: r.ID, Number: r.Number, Strict: true}
+		ask := engine.Retry{Run: r.ID, Number: r.Number}
 		if len(order.find(book)) > 0 {
 			ask.Accept = workflows.RiskRepeat
 		}

@@ -12,8 +12,6 @@ import (
 
 // These scenarios are too rare for the seeds of make test-all.
 
-var noRisks = consent{strict: true}
-
 func (g *generator) failing(k kind) *part {
 	p := g.part(k)
 	p.fault = answerLost
@@ -42,7 +40,7 @@ func (w *world) resetLater(flow kind, eventKind string) {
 	w.pass(time.Minute)
 	r := w.lastRun(w.program.find(flow)[0])
 	events := r.events(eventKind)
-	w.log("reset %v: %v", r, w.resetTo(r, events[len(events)-1], noRisks))
+	w.log("reset %v: %v", r, w.resetTo(r, events[len(events)-1], 0))
 }
 
 func TestASecondRetryRunsAStepThatHasLostItsWorkers(t *testing.T) {
@@ -57,7 +55,7 @@ func TestASecondRetryRunsAStepThatHasLostItsWorkers(t *testing.T) {
 func TestARetryKnowsThatAResetHasChangedTheIDOfAFailedStep(t *testing.T) {
 	playScript(t, func(g *generator) []*part { return []*part{g.failing(charge)} }, func(w *world) {
 		w.resetLater(order, workflows.KindStepFailed)
-		w.do(act{verb: retryAll, after: time.Minute, consent: noRisks})
+		w.do(act{verb: retryAll, after: time.Minute})
 	})
 }
 
@@ -65,7 +63,7 @@ func TestARetryContinuesAChildWhoseFailureAResetHasKept(t *testing.T) {
 	playScript(t, func(g *generator) []*part { return []*part{g.part(child, g.failing(charge))} }, func(w *world) {
 		w.resetLater(order, workflows.KindChildFailed)
 		w.do(act{verb: endOutage, after: time.Minute})
-		w.do(act{verb: retry, target: 1, consent: noRisks})
+		w.do(act{verb: retry, target: 1})
 		w.pass(time.Minute)
 		if r := w.lastRun(w.program.parts[0]); !r.is(workflows.Completed) {
 			w.breach(notRetried, r.flow, "it is %s", r.Status)
@@ -120,7 +118,7 @@ func TestARetryKeepsTheIDOfAStepThatWasCanceledInTheFirstSecond(t *testing.T) {
 	s.acts = []act{
 		{verb: cancel, target: 1, after: time.Second / 2},
 		{verb: deploy, after: time.Minute},
-		{verb: retryAll, consent: consent{workflows.RiskDecided, true}},
+		{verb: retryAll, accept: workflows.RiskDecided},
 	}
 	r := playMixed(t, s)
 	if len(r.breaches) > 0 || !slices.Contains(r.done, deploy) {
@@ -204,7 +202,7 @@ func TestABulkRetryDoesNotStartOverBesideALiveSpawn(t *testing.T) {
 		return []*part{g.part(spawn, wait, g.part(wire)), g.part(book), g.failing(charge)}
 	}, func(w *world) {
 		w.pass(time.Minute)
-		w.leavesOrder(func() { w.do(act{verb: retryAll, consent: consent{accept: workflows.RiskRepeat, strict: true}}) })
+		w.leavesOrder(func() { w.do(act{verb: retryAll, accept: workflows.RiskRepeat}) })
 	})
 }
 
@@ -214,7 +212,7 @@ func TestAResetAmidOrAfterARefundHasTheRiskUndone(t *testing.T) {
 			playScript(t, func(g *generator) []*part { return []*part{g.part(book), g.part(fail)} }, func(w *world) {
 				w.pass(after)
 				r := w.lastRun(w.program.parts[0])
-				w.leavesOrder(func() { w.log("reset: %v", w.resetTo(r, r.events(workflows.KindStepCompleted)[0], noRisks)) })
+				w.leavesOrder(func() { w.log("reset: %v", w.resetTo(r, r.events(workflows.KindStepCompleted)[0], 0)) })
 			})
 		})
 	}
@@ -239,7 +237,7 @@ func TestCancelingOneCopyOfASpawnLeavesTheOtherCopyFreeToRetry(t *testing.T) {
 	playScript(t, func(g *generator) []*part { return []*part{g.part(spawn, g.failing(charge))} }, func(w *world) {
 		w.resetLater(order, workflows.KindStarted)
 		w.do(act{verb: cancel, after: time.Second})
-		w.do(act{verb: retry, after: time.Minute, consent: noRisks})
+		w.do(act{verb: retry, after: time.Minute})
 	})
 }
 
@@ -249,12 +247,12 @@ func TestAResetToAnEarlierFailureNamesTheAtMostOnceAttemptThatItDiscards(t *test
 		p.fault = refused
 		return []*part{p}
 	}, func(w *world) {
-		repeat := act{verb: retryAll, after: time.Minute, consent: consent{accept: workflows.RiskRepeat, strict: true}}
+		repeat := act{verb: retryAll, after: time.Minute, accept: workflows.RiskRepeat}
 		w.do(act{verb: endOutage, after: time.Minute})
 		w.do(repeat)
 		w.pass(time.Second)
 		r := w.lastRun(w.program.parts[0])
-		w.must(w.resetTo(r, r.events(workflows.KindStepFailed)[0], noRisks))
+		w.must(w.resetTo(r, r.events(workflows.KindStepFailed)[0], 0))
 		w.do(repeat)
 	})
 }
@@ -264,7 +262,7 @@ func TestAResetWarnsOfARunningRefundWhoseResultARestoreHasLost(t *testing.T) {
 		w.do(act{verb: restore, after: 26 * time.Second}) // The backup is taken at 13 s, during the refund.
 		w.pass(3 * time.Second)
 		r := w.lastRun(w.program.parts[0])
-		w.must(w.resetTo(r, r.events(workflows.KindStepCompleted)[0], noRisks))
+		w.must(w.resetTo(r, r.events(workflows.KindStepCompleted)[0], 0))
 	})
 }
 
@@ -290,7 +288,7 @@ func TestARetryDoesNotRepeatTheWorkOfADroppedRequest(t *testing.T) {
 				quote.takes, pause.takes = 10*time.Second, time.Second
 				return []*part{g.part(joinCancel, quote, g.part(child, pause, g.part(fail)))}
 			}, func(w *world) {
-				w.do(act{verb: retryAll, after: after, consent: noRisks})
+				w.do(act{verb: retryAll, after: after})
 			})
 		})
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -53,7 +52,6 @@ func (w *world) release(a act) error {
 }
 
 func (w *world) switchCode(released bool) {
-	w.excuseFirstSecond()
 	w.stopWorker()
 	w.code.released, w.code.finished = released, w.finishedCalls()
 	if released {
@@ -79,29 +77,6 @@ func (w *world) forecast() {
 			w.forecasts[r.Number] = pausesAtOnce
 		}
 	}
-}
-
-// excuseFirstSecond excuses the repeats of a run that has begun its first steps, and not stored their ids yet.
-func (w *world) excuseFirstSecond() {
-	for _, r := range w.runs {
-		if r.isInFirstSecond() {
-			own := where(r.flow.first().walk(), func(p *part) bool { return p.flow().first() == r.flow.first() })
-			w.excuse("a run's first second", own, bookedTwice, mailTwice, mailLost, pastChanged)
-		}
-	}
-}
-
-// isInFirstSecond reports whether a run has stored no id, and has lasted at most a second.
-func (r *run) isInFirstSecond() bool {
-	for _, e := range r.history {
-		for range ids.CallsOf(&e.Event) {
-			return false
-		}
-	}
-	if isRunning(r) {
-		return time.Since(time.Unix(0, r.Started)) <= recordedWithin
-	}
-	return time.Duration(r.Ended-r.Started) <= recordedWithin
 }
 
 // finishedCalls returns the steps, requests and waits for events whose results are in a history.

@@ -17,7 +17,7 @@ import (
 func (w *world) retry(a act) error {
 	fits := func(r *run) bool { return r.Next == 0 && (r.is(workflows.Failed) || r.Paused) }
 	return w.onRun(a, fits, func(r *run) error {
-		ask := engine.Retry{Run: r.ID, Number: r.Number, Accept: a.consent.accept, Strict: a.consent.strict}
+		ask := engine.Retry{Run: r.ID, Number: r.Number, Accept: a.accept}
 		switch a.variant % 6 {
 		case 0, 1:
 			w.decideWires(&ask)
@@ -59,7 +59,7 @@ func (w *world) executeRetry(ask engine.Retry) error {
 		return err
 	}
 	if !w.unasked {
-		w.excuseRisks(w.run(ask.Number), plan.Risks, consent{ask.Accept, ask.Strict}.covers())
+		w.excuseRisks(w.run(ask.Number), plan.Risks, ask.Accept)
 	}
 	if op == nil {
 		return w.execute(ops.RetryRun, &edriv1.RetryRun{Id: ask.Run, Number: ask.Number, Accept: ask.Accept.Names()})
@@ -71,15 +71,24 @@ func (w *world) reset(a act) error {
 	isLast := func(r *run) bool { return r == w.lastWhere(func(other *run) bool { return other.ID == r.ID }) }
 	return w.onRun(a, isLast, func(r *run) error {
 		to, _ := choose(a.variant, r.history)
-		return w.resetTo(r, to, a.consent)
+		return w.resetTo(r, to, a.accept)
 	})
 }
 
-func (w *world) resetTo(r *run, to event.Recorded, c consent) error {
+// resetTo resets a run. A person who accepts all risks also lets its at-most-once steps run again.
+func (w *world) resetTo(r *run, to event.Recorded, accept workflows.Risks) error {
 	w.log("  to revision %d, %s", to.Revision, to.Type)
-	v := w.hooks.Node.View()
-	plan, err := engine.Reset{Run: r.ID, Number: r.Number, Revision: to.Revision, Accept: c.accept, Strict: c.strict}.Plan(v)
-	v.Close()
+	ask := engine.Reset{Run: r.ID, Number: r.Number, Revision: to.Revision, Accept: accept}
+	plan, err := w.hooks.Engine.PlanReset(w.t.Context(), w.hooks.Node.View, ask)
+	if err == nil && accept == workflows.AllRisks && len(plan.Undecided) > 0 {
+		for _, u := range plan.Undecided {
+			ask.Repeat = append(ask.Repeat, u.Name)
+		}
+		w.log("  repeat %q", ask.Repeat)
+		if plan, err = w.hooks.Engine.PlanReset(w.t.Context(), w.hooks.Node.View, ask); err == nil && plan.Refusal == nil {
+			w.excuse("a step that is named", r.flow.find(wire), begunTwice)
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -91,7 +100,7 @@ func (w *world) resetTo(r *run, to event.Recorded, c consent) error {
 	if w.unasked {
 		w.allowListed(r, &plan)
 	} else {
-		w.excuseRisks(r, plan.Risks, c.covers()&^workflows.RiskRepeat)
+		w.excuseRisks(r, plan.Risks, accept&^workflows.RiskRepeat)
 		w.excuseReset(r, to.Revision, &plan)
 	}
 	return w.hooks.Execute(w.t.Context(), ops.ResetRun, op)
@@ -131,8 +140,8 @@ func (w *world) repairAll(a act) error {
 	if w.lastWhere(func(r *run) bool { return r.listed && !r.forgotten }) == nil {
 		return errNoTarget
 	}
-	w.log("%s%v", a.verb, a.consent)
-	w.must(w.execute(ops.StartBulkRepair, &edriv1.StartBulkRepair{Workflow: workflowName, Dismiss: a.verb == dismissAll, Accept: a.consent.accept.Names()}))
+	w.log("%s%v", a.verb, field("accept", a.accept))
+	w.must(w.execute(ops.StartBulkRepair, &edriv1.StartBulkRepair{Workflow: workflowName, Dismiss: a.verb == dismissAll, Accept: a.accept.Names()}))
 	before := *w // for the goroutines of the repair
 	before.runs = copyRuns(w.runs)
 	stop := w.background(func(ctx context.Context) {
@@ -167,7 +176,7 @@ func (r repairer) Repair(ctx context.Context, u engine.Unresolved, dismiss bool,
 
 func (r repairer) RetryStrictly(_ context.Context, u engine.Unresolved, accept workflows.Risks, _ string) (err error) {
 	for range 3 {
-		err = r.executeRetry(engine.Retry{Run: u.ID, Number: u.Number, Accept: accept, Strict: true})
+		err = r.executeRetry(engine.Retry{Run: u.ID, Number: u.Number, Accept: accept})
 		if event.CodeOf(err) != event.CodeRevisionConflict { // else a child has changed meanwhile
 			break
 		}

@@ -40,8 +40,8 @@ func (s scenario) smaller() (list []scenario) {
 				c.acts[i].after += a.after
 			}
 		})
-		if a.consent.accept != 0 {
-			add(func(c *scenario) { c.acts[i].consent.accept = 0 })
+		if a.accept != 0 {
+			add(func(c *scenario) { c.acts[i].accept = 0 })
 		}
 	}
 	for i, p := range s.program.walk() {

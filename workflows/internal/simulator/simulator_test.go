@@ -66,7 +66,7 @@ func TestWithoutItsExcuseABreachIsFoundAndShrunk(t *testing.T) {
 	}
 	g := newGenerator(0, time.Second)
 	s := g.scenario(g.part(order, g.part(sleep), g.part(child, g.part(book), g.failing(charge)), g.part(note)))
-	s.acts = []act{{verb: failover}, {verb: retryAll, after: time.Minute, consent: consent{workflows.AllRisks, true}}, {verb: notify}}
+	s.acts = []act{{verb: failover}, {verb: retryAll, after: time.Minute, accept: workflows.AllRisks}, {verb: notify}}
 	r := play(t, s)
 	if !r.breaks(bookedTwice) {
 		t.Fatalf("got the breaches %v, want a second booking", r.breaches)

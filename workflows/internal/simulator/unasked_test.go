@@ -46,7 +46,7 @@ func drawUnasked(seed uint64) scenario {
 		s.acts = append(s.acts, g.act(oneOf(g, repairs...), g.oneIn(3)))
 	}
 	for i := range s.acts {
-		s.acts[i].consent = consent{}
+		s.acts[i].accept = 0
 	}
 	return s
 }
