@@ -82,6 +82,7 @@ type openWork struct {
 	cut       event.Revision
 	forgotten map[event.Revision]bool
 	ops       map[uint64]*operation
+	stored    storedIDs
 	later     []rows.Entry // the results, updates and cancel request in the discarded part of the history
 	canceling bool
 	continues uint64 // the number of this run's predecessor in a continue-as-new, or 0
@@ -94,6 +95,7 @@ func readOpenWork(v *core.View, r *rows.Run, cut event.Revision, forgotten map[e
 	w := &openWork{cut: cut, forgotten: forgotten, ops: map[uint64]*operation{}, attributes: map[string][]byte{}, changed: map[string][]byte{}}
 	return w, history.EachRecord(v, r, func(at *log.Record, e *event.Event) error {
 		w.add(at, strings.TrimPrefix(e.Type, workflows.HistoryPrefix), e.Data)
+		w.stored.add(e)
 		return nil
 	})
 }

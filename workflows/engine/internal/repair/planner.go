@@ -260,9 +260,7 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 		}
 		p.repeats("%s %s, which %s", work.sort, work.name, state)
 	}
-	if r.Is(rows.FlagBusy) || r.Status != rows.StatusRunning && r.Status != rows.StatusCompleted {
-		p.repeats("any step that was under way and has no result yet")
-	}
+	p.listUnderWay(open, r.Is(rows.FlagBusy) || r.Status != rows.StatusRunning && r.Status != rows.StatusCompleted)
 	if err := p.checkRisks(r, o, open, nil); err != nil {
 		return err
 	}

@@ -96,7 +96,8 @@ func (p *planner) readBegun(r *rows.Run, work *begunWork) (before uint64, _ erro
 			return 0, err
 		}
 	}
-	for _, o := range all.sorted() {
+	underWay, _ := all.underWay()
+	for _, o := range append(all.sorted(), underWay...) {
 		p.noteBegun(r, o, work)
 		if err := p.readStarted(r, o, work); err != nil {
 			return 0, err
