@@ -53,12 +53,12 @@ func TestAResetThatStaysCanceledDoesNotForgetACharge(t *testing.T) {
 	start.GetStartChild().Start.Id = "grandchild"
 	o.mustStep("child", start)
 	o.Must(o.owingAdvance("grandchild", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`)))
-	equal(t, "the refusal before the timeout", o.planReset("grandchild", 1).refusal, nil)
+	equal(t, "the refusal before the timeout", o.planReset("grandchild", 1).Refusal, nil)
 
 	o.pass(2 * time.Minute)
 	o.ring()
 	o.cancelAll("child", "grandchild")
-	equal(t, "the refusal before the charge", event.CodeOf(o.planReset("grandchild", 1).refusal), event.CodeCheckFailed)
+	equal(t, "the refusal before the charge", event.CodeOf(o.planReset("grandchild", 1).Refusal), event.CodeCheckFailed)
 	equal(t, "the risks after the charge", len(o.planReset("grandchild", 2).Risks), 0)
 }
 
@@ -70,7 +70,7 @@ func TestARefusedResetNamesAChargeBehindAHarmlessStep(t *testing.T) {
 	o.pass(2 * time.Minute)
 	o.ring()
 	o.cancelAll("child")
-	refusal := fmt.Sprint(o.planReset("child", 1).refusal)
+	refusal := fmt.Sprint(o.planReset("child", 1).Refusal)
 	for _, want := range []string{"forget the step label", "forget the step charge"} {
 		if !strings.Contains(refusal, want) {
 			t.Errorf("got the refusal %q, want %q in it", refusal, want)
@@ -88,10 +88,10 @@ func TestAResetThatStaysCanceledReportsOnlyForgottenWork(t *testing.T) {
 	plan := o.planReset("child", 1)
 	_, kinds := workflows.RiskRepeat.Left(plan.Risks)
 	equal(t, "the risk before the refund is registered", kinds, workflows.RiskUndone)
-	equal(t, "the refusal before the refund is registered", plan.refusal, nil)
+	equal(t, "the refusal before the refund is registered", plan.Refusal, nil)
 
 	o.Must(o.owingAdvance("child", ownRecord(workflows.KindStepFailed, `{"seq":2,"name":"refund","compensation":true}`)))
-	equal(t, "the refusal to discard a failed refund", o.planReset("child", 2).refusal, nil)
+	equal(t, "the refusal to discard a failed refund", o.planReset("child", 2).Refusal, nil)
 }
 
 func TestAResetThatStaysCanceledMayCarryTheResultOfAChild(t *testing.T) {
@@ -105,8 +105,8 @@ func TestAResetThatStaysCanceledMayCarryTheResultOfAChild(t *testing.T) {
 	o.cancelAll("child")
 	o.mustStep("grandchild", completeRecord(`1`))
 	o.Must(o.owingAdvance("child", entryRecord(1), entryRecord(2)))
-	equal(t, "the refusal before the start", event.CodeOf(o.planReset("child", 1).refusal), event.CodeCheckFailed)
-	equal(t, "the refusal just before the cancel", o.planReset("child", 2).refusal, nil)
+	equal(t, "the refusal before the start", event.CodeOf(o.planReset("child", 1).Refusal), event.CodeCheckFailed)
+	equal(t, "the refusal just before the cancel", o.planReset("child", 2).Refusal, nil)
 }
 
 // setupTimedFamily starts a run "parent" that has a timeout of a minute, and its child "child".

@@ -108,7 +108,7 @@ func (w *world) refusalOfRetry(ask engine.Retry) error {
 func (w *world) refusalOfReset(dropSignals bool) error {
 	v := hooks.Of(w.Cluster).Node.View()
 	defer v.Close()
-	plan, err := engine.Reset{Run: "o", Revision: 1, DropSignals: dropSignals, Strict: true}.Plan(v)
+	plan, err := engine.Reset{Run: "o", Revision: 1, DropSignals: dropSignals}.Plan(v)
 	w.succeeds(err)
 	_, err = plan.Op()
 	return err
@@ -144,7 +144,7 @@ func TestARepairReportsTheEventThatARunWouldForget(t *testing.T) {
 					return
 				}
 				time.Sleep(2 * time.Hour)
-				check(w, w.refusalOfRetry(engine.Retry{Run: "o", Accept: workflows.RiskRepeat, Strict: true}))
+				check(w, w.refusalOfRetry(engine.Retry{Run: "o", Accept: workflows.RiskRepeat}))
 			}, tripParent, trip)
 		})
 	}
@@ -164,7 +164,7 @@ func TestARepairReportsTheSignalThatAChildWouldLose(t *testing.T) {
 		wantRefusal(w, w.refusalOfReset(false), lost)
 		w.succeeds(w.refusalOfReset(true))
 		time.Sleep(2 * time.Hour)
-		wantRefusal(w, w.refusalOfRetry(engine.Retry{Run: "o", Accept: workflows.RiskRepeat, Strict: true}), lost)
+		wantRefusal(w, w.refusalOfRetry(engine.Retry{Run: "o", Accept: workflows.RiskRepeat}), lost)
 	}, tripParent, trip)
 }
 

@@ -12,6 +12,25 @@ type CommitCheck func(commit []byte) error
 // Submit is the node's SubmitAs for the commits of clients, which it first passes through package saferules. It may
 // replace the elements of commits.
 func (s *Service) Submit(caller consensus.Caller, commits [][]byte, check CommitCheck, done consensus.Done) {
+	stored := &definitions{s, caller.Grants}
+	s.submitPrepared(caller, commits, done, func(i int) (err error) {
+		if check != nil {
+			err = check(commits[i])
+		}
+		if err == nil {
+			commits[i], err = saferules.Complete(commits[i], stored)
+		}
+		return err
+	})
+}
+
+// SubmitChecked is the node's SubmitAs for the commits that check allows.
+func (s *Service) SubmitChecked(caller consensus.Caller, commits [][]byte, check CommitCheck, done consensus.Done) {
+	s.submitPrepared(caller, commits, done, func(i int) error { return check(commits[i]) })
+}
+
+// submitPrepared submits the commits in order, and refuses each commit for whose index prepare returns an error.
+func (s *Service) submitPrepared(caller consensus.Caller, commits [][]byte, done consensus.Done, prepare func(i int) error) {
 	begin := 0
 	submitUpTo := func(end int) {
 		switch offset := begin; {
@@ -23,16 +42,8 @@ func (s *Service) Submit(caller consensus.Caller, commits [][]byte, check Commit
 		}
 		begin = end + 1
 	}
-	stored := &definitions{s, caller.Grants}
-	for i, commit := range commits {
-		var err error
-		if check != nil {
-			err = check(commit)
-		}
-		if err == nil {
-			commits[i], err = saferules.Complete(commit, stored)
-		}
-		if err != nil {
+	for i := range commits {
+		if err := prepare(i); err != nil {
 			submitUpTo(i)
 			done(i, nil, event.AsError(err))
 		}

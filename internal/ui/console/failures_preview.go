@@ -58,6 +58,9 @@ func (d *dialog) showRetries(v *visit, b workflows.BulkRepair, p workflows.BulkP
 		d.offerSkipped(v, b, shown)
 	}
 	d.Body, err = v.fragment("repair-preview", body)
+	for _, pause := range p.Pauses {
+		d.offerAnswers(v, pause.Example)
+	}
 	return err
 }
 

@@ -169,9 +169,13 @@ func loadRun(v *visit) (any, error) {
 	t := p.Line
 	if h.Paused && t.Pause != nil {
 		p.Diagnosis = t.Pause.Diagnose(h.Run)
+		p.Diagnosis.AskGate(v.ctx, v.client, h.Run)
 	}
 	advice := explain.AdviseRetry(v.ctx, v.client, h.Run)
-	p.MayRetry, p.Waits = advice.Possible || len(advice.Risks) > 0, t.Waits(h.Run)
+	p.MayRetry, p.Waits = advice.Possible, t.Waits(h.Run)
+	if len(advice.Pauses) > 0 {
+		p.Diagnosis.Question = advice.Pauses[0]
+	}
 	p.StartsOver = explain.StartsOver(advice.Risks)
 	v.Still = p.LineErr == nil && (h.Next != 0 || h.Status == workflows.Completed)
 	p.addCodeError()

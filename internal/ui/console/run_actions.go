@@ -155,18 +155,19 @@ func askReset(v *visit, a url.Values) (dialog, error) {
 	preview, err := v.client.PreviewReset(v.ctx, run, client.Reset{Revision: event.Revision(revision), DropSignals: true})
 	d := dialog{
 		Title: "Reset " + run.ID + " to event " + a.Get("revision"), Harmful: true,
-		Text: "A new run keeps the history up to this event, and does everything after it again, even steps that run at most once. " +
+		Text: "A new run keeps the history up to this event, and does everything after it again. " +
 			"If this run is open, it is terminated. " + explain.ResetMakesIDs,
 		Repeats: preview.Repeats,
-		Fields:  []field{noteField, {Name: "drop-signals", Label: "Do not deliver later signals again", Check: true}},
+		Fields:  []field{noteField, {Name: "drop-signals", Label: "Do not deliver later signals again", Check: true, Value: a.Get("without-signals")}},
 	}
-	d.askRisks(preview, workflows.RiskRepeat)
+	d.askRisks(v, preview, workflows.RiskRepeat, false)
 	return d, err
 }
 
 func resetCommand(a url.Values) string {
+	with, _ := retryOf(a)
 	return onRun("reset", a).Flag("revision", a.Get("revision")).Flag("reason", a.Get("note")).
-		Flag("accept", acceptedIn(a).String()).Switch("drop-signals", a.Get("drop-signals") != "").String()
+		Flag("accept", acceptedIn(a).String()).Flag("repeat", with.Repeat...).Switch("drop-signals", a.Get("drop-signals") != "").String()
 }
 
 func resetRun(v *visit, a url.Values, run client.RunID, _ uint64) (outcome, error) {
@@ -174,8 +175,9 @@ func resetRun(v *visit, a url.Values, run client.RunID, _ uint64) (outcome, erro
 	if err != nil {
 		return outcome{}, err
 	}
+	with, _ := retryOf(a)
 	next, err := v.client.ResetRun(v.ctx, run, client.Reset{
-		Revision: event.Revision(revision), Reason: a.Get("note"), DropSignals: a.Get("drop-signals") != "", Accept: acceptedIn(a), Strict: a.Has(strictField.Name),
+		Revision: event.Revision(revision), Reason: a.Get("note"), DropSignals: a.Get("drop-signals") != "", Accept: acceptedIn(a), Repeat: with.Repeat,
 	})
 	return outcome{Text: run.ID + " continues as a new run.", Go: runLink(next)}, err
 }

@@ -43,6 +43,10 @@ func (p *runPage) Menu(v *visit) *actionMenu {
 	complete := func(step string, seq uint64) {
 		m.add("Give "+short(30, step)+" a result", "run.complete", p.With("step", step, "seq", seq))
 	}
+	eachAnswer(p.Diagnosis.Question, m.suggest)
+	if revision := p.Diagnosis.DropSignalsAfter; revision != "" {
+		m.suggest("Continue without the signal", "run.reset", p.With("revision", revision, "without-signals", "1"))
+	}
 	switch blocked := p.Diagnosis.Steps; {
 	case len(blocked) > 0:
 		m.suggest("Retry", "run.retry", p.Args)
@@ -53,7 +57,7 @@ func (p *runPage) Menu(v *visit) *actionMenu {
 		m.suggest("Resume", "runs.resume", p.Args)
 	case p.StartsOver:
 		m.suggest(startOverLabel, "run.retry", p.Args)
-	case p.Err != nil && p.MayRetry:
+	case p.MayRetry:
 		m.suggest("Retry the failed steps", "run.retry", p.Args)
 	case p.Retrying != nil:
 		m.suggest("Retry now", "run.retry-now", p.With("seq", p.Retrying.Seq))

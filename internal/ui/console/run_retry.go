@@ -26,7 +26,7 @@ func previewRetry(v *visit, run client.RunID, d *dialog) error {
 	if err != nil {
 		return err
 	}
-	p, err := explain.RetryPreviewer(v.ctx, v.client, r, client.RunRetry{}).WithAllRisks(0)
+	p, err := explain.PreviewRetry(v.ctx, v.client, r, client.RunRetry{})
 	switch _, kinds := p.Unaccepted(0); {
 	case explain.StartsOver(p.Risks):
 		d.Title, d.Submit = startOverLabel+": "+run.ID, startOverLabel
@@ -36,21 +36,14 @@ func previewRetry(v *visit, run client.RunID, d *dialog) error {
 	case r.Status == workflows.Failed:
 		d.Text += " " + explain.RetryKeepsIDs
 	}
-	d.askRisks(p, 0)
+	d.askRisks(v, p, 0, r.Status != workflows.Running)
 	d.Repeats = p.Repeats
-	for _, u := range p.Undecided {
-		d.Harmful = true
-		d.Fields = append(d.Fields, field{Name: repeatField + u.Name, Label: "Run " + u.Name + " again: " + u.Why, Check: true})
-		if r.Status == workflows.Failed && !u.RepeatOnly {
-			d.Fields = append(d.Fields, field{Name: resultField + u.Name, Label: "Or the result of " + u.Name, Hint: "JSON, if it is done"})
-		}
-	}
 	return err
 }
 
 // retryOf reads the fields of a retry's dialog. It also returns the results as NAME=JSON.
 func retryOf(a url.Values) (with client.RunRetry, results []string) {
-	with = client.RunRetry{Note: a.Get("note"), Results: map[string]string{}, Accept: acceptedIn(a), Strict: a.Has(strictField.Name)}
+	with = client.RunRetry{Note: a.Get("note"), Results: map[string]string{}, Accept: acceptedIn(a)}
 	for _, key := range slices.Sorted(maps.Keys(a)) {
 		value := strings.TrimSpace(a.Get(key))
 		if name, ok := strings.CutPrefix(key, repeatField); ok && value != "" {

@@ -5,21 +5,37 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
 // The checkbox that accepts a kind of risk begins so, and ends with the kind.
 const acceptField = "accept:"
 
-// strictField says that the dialog has shown all risks. So the repair refuses any other.
-var strictField = field{Name: "strict", Value: "1", Hidden: true}
-
-// askRisks adds the warnings of one run's repair to its dialog, and a checkbox for each kind of risk that taken lacks.
-func (d *dialog) askRisks(p client.RepairPreview, taken workflows.Risks) {
+// askRisks adds the facts of one run's repair to its dialog. Each undecided work gets a checkbox, and so does each kind of
+// risk that taken lacks.
+func (d *dialog) askRisks(v *visit, p client.RepairPreview, taken workflows.Risks, takesResults bool) {
 	for _, line := range p.Warnings {
 		d.Text += " Warning: " + line + "."
 	}
-	d.Fields = append(d.Fields, strictField)
+	if p.Unchecked {
+		d.Text += " " + explain.RepairUnchecked
+	}
+	if len(p.Pauses) > 0 {
+		pause := p.Pauses[0]
+		d.Text = "Run " + pause.Run + " would be paused, because " + pause.Why + ". So the cluster refuses this repair."
+		if len(pause.OtherWork) == 0 {
+			d.Text += " " + pause.Advice() + "."
+		}
+		d.offerAnswers(v, pause)
+	}
+	for _, u := range p.Undecided {
+		d.Harmful = true
+		d.Fields = append(d.Fields, field{Name: repeatField + u.Name, Label: "Run " + u.Name + " again: " + u.Why, Check: true})
+		if takesResults && !u.RepeatOnly {
+			d.Fields = append(d.Fields, field{Name: resultField + u.Name, Label: "Or the result of " + u.Name, Hint: "JSON, if it is done"})
+		}
+	}
 	left, kinds := p.Unaccepted(taken)
 	for kind := range kinds.Kinds() {
 		var reasons []string

@@ -41,7 +41,7 @@ var runChanges = []runChange{
 			return c.RetryStep(ctx, run, 0)
 		}},
 	{verb: "dismiss", bulk: true, done: "Dismissed", flag: "note", do: (*client.Client).DismissRun, needless: explain.NeedsNoDismissal,
-		text: "A dismissed run no longer counts as an unresolved failure. It keeps its status, and a retry asks first."},
+		text: "A dismissed run no longer counts as an unresolved failure. It keeps its status, and a retry must accept that it overrules this."},
 	{verb: "pause", done: "Paused", flag: "note", do: (*client.Client).PauseRun,
 		text: "Running steps finish. No new step starts, and signals and timers wait until you resume."},
 	{verb: "resume", done: "Resumed", flag: "note", do: (*client.Client).ResumeRun,
@@ -167,6 +167,12 @@ func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
 			return outcome{Text: runs[0].ID + " continues as a new run.", Go: runLink(next)}, err
 		}
 		return outcome{Text: "Retried " + runs[0].ID + "."}, err
+	case len(runs) == 1 && ch.verb == "cancel":
+		resume, err := explain.Cancel(v.ctx, v.client, runs[0], note)
+		if resume != "" {
+			return outcome{Text: runs[0].ID + " was asked to end, but stays paused. Resume it, so that it cleans up and ends.", Next: ask("runs.resume", url.Values{"run": a["run"], "type": a["type"]})}, nil
+		}
+		return outcome{Text: ch.done + " " + runs[0].ID + "."}, err
 	case len(runs) == 1:
 		return outcome{Text: ch.done + " " + runs[0].ID + "."}, ch.do(v.client, v.ctx, runs[0], note)
 	}

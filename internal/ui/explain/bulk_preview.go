@@ -36,6 +36,10 @@ func BulkFacts(b workflows.BulkRepair, p workflows.BulkPreview) []BulkFact {
 	}
 	add(true, p.Compensated, "was", "were", " compensated"+by+". A retry does the undone work again.")
 	add(false, p.Refused, "needs", "need", " a separate repair, and would be skipped. For example: "+strings.TrimSuffix(p.Refusal, ".")+".")
+	for _, pause := range p.Pauses {
+		add(true, pause.Runs, "would", "would", " be skipped, because the workers' code would pause them: "+pause.Example.Why+". "+pause.Example.Advice())
+	}
+	add(false, p.Unchecked, "is", "are", " unchecked, because no worker has replayed them. A worker's code may still pause them.")
 	add(true, p.Runs-p.Checked, "is", "are", " not in these counts, because there was no time to check all. An accepted risk applies to every run.")
 	return facts
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -33,6 +35,7 @@ type pauseDetails struct {
 	Remedy          string
 	Text, Stack     string
 	Reason, Signal  string
+	Unfinished      []changes.Call
 }
 
 // name returns the reason in the words of the workflow's language.
@@ -72,9 +75,15 @@ type Diagnosis struct {
 	ByCode bool
 	// Denied is true if the worker lacks a permission.
 	Denied bool
+	// Question has the possible answers, if a deploy has changed unfinished calls.
+	Question workflows.RepairPause
+	// DropSignalsAfter is the revision to which a reset drops a signal that the code cannot decode, or empty.
+	DropSignalsAfter string
+
+	offers []offer
 }
 
-// Diagnose explains the pause of r.
+// Diagnose explains the pause of r. Call Diagnosis.AskGate before you show its commands.
 func (p *Pause) Diagnose(r client.Run) Diagnosis {
 	var d pauseDetails
 	var steps []BlockedStep
@@ -86,10 +95,20 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 	why := func(text string) { row("why", p.Reason+": "+text) }
 	on := func(verb string) shell.Command { return shell.Edri("workflow "+verb, r.ID) }
 	next := []string{on("resume").String()}
+	var result Diagnosis
+	offerOf := func(command shell.Command, reset *client.Reset) string {
+		result.offers = append(result.offers, offer{command.String(), reset})
+		return command.String()
+	}
+	resetTo := func(point string, dropSignals bool) string {
+		revision, _ := strconv.ParseUint(point, 10, 64) // 0 for N
+		command := on("reset").Flag("revision", point).Switch("drop-signals", dropSignals)
+		return offerOf(command, &client.Reset{Revision: event.Revision(revision), DropSignals: dropSignals})
+	}
 	mend := func(reset, point string) {
 		next[0] = fixFirst + next[0]
 		if point != "" {
-			next = append(next, fmt.Sprintf("or run it again from %s: %s", reset, on("reset").Flag("revision", point)))
+			next = append(next, fmt.Sprintf("or run it again from %s: %s", reset, resetTo(point, false)))
 			if point == "N" {
 				next = append(next, "to find N: "+on("history").String())
 			}
@@ -101,22 +120,19 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		for _, s := range steps {
 			row("step", strings.TrimSpace(fmt.Sprintf("%d %s", s.Seq, s.Name))+failedBy(s.Error))
 		}
-		retry, seq := on("retry"), fmt.Sprint(steps[0].Seq)
-		for _, s := range steps {
-			if s.Error != nil && leavesDoubt[s.Error.Type] { // it may run at most once
-				retry = retry.Flag("repeat", s.Name)
-			}
-		}
+		seq := fmt.Sprint(steps[0].Seq)
 		next = []string{
-			"retry the step: " + retry.String(),
+			"retry the step: " + offerOf(on("retry"), nil),
 			"or give its result yourself: " + on("complete").Flag("step", steps[0].Name).Flag("seq", seq).Flag("result", "JSON").String(),
-			"or restart the run from before the step: " + on("reset").Flag("seq", seq).String(),
+			"or restart the run from before the step: " + offerOf(on("reset").Flag("seq", seq), &client.Reset{Seq: steps[0].Seq}),
 		}
 	case d.Recorded != "" || d.Asked != "":
 		why("the code asks for something other than what is recorded")
 		row("event", fmt.Sprint(d.Revision))
 		row("recorded", d.Recorded)
 		row("asked", d.Asked)
+		result.Question.Workflow = r.Type
+		result.Question.SameWork, result.Question.OtherWork = changes.Choices(d.Unfinished)
 		if d.Remedy != "" {
 			next = append(strings.Split(d.Remedy, "\n"), "or deploy the earlier code, then: "+next[0])
 			break
@@ -139,8 +155,8 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		// As a rule that one, as the code takes them as they come.
 		if last := p.signals[d.Signal]; revisionBefore(r.History, last) != "" {
 			row("event", fmt.Sprint(last))
-			next = append(next, fmt.Sprintf("or run it again from before that, without the signals since: %s",
-				on("reset").Flag("revision", revisionBefore(r.History, last)).Switch("drop-signals", true)))
+			result.DropSignalsAfter = revisionBefore(r.History, last)
+			next = append(next, "or run it again from before that, without the signals since: "+resetTo(result.DropSignalsAfter, true))
 		}
 	case d.Reason != "" && p.Reason == string(event.CodeDenied):
 		why(d.Reason)
@@ -154,7 +170,9 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 			row("details", Preview(p.Details))
 		}
 	}
-	return Diagnosis{Facts: facts, Next: next, Steps: steps, ByCode: strings.HasPrefix(next[0], fixFirst)}
+	result.Facts, result.Next, result.Steps = facts, next, steps
+	result.ByCode = strings.HasPrefix(next[0], fixFirst)
+	return result
 }
 
 func failedBy(e *workflows.Error) string {

@@ -10,51 +10,29 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Previewer previews a repair that accepts some risks.
-type Previewer func(accept workflows.Risks) (client.RepairPreview, error)
-
-// RetryPreviewer previews the retry of a run in any state.
-func RetryPreviewer(ctx context.Context, c *client.Client, r client.Run, with client.RunRetry) Previewer {
-	return func(accept workflows.Risks) (client.RepairPreview, error) {
-		with.Accept = accept
-		if r.Status != workflows.Failed {
-			return PreviewPaused(ctx, c, r, with)
-		}
-		return c.PreviewRetry(ctx, r.RunID, with)
+// SkipRefused returns why a repair of many runs leaves out a run that the cluster refuses.
+func SkipRefused(p client.RepairPreview, accepted workflows.Risks) error {
+	skipped := &SkippedError{Why: Printable(p.Refusal), Refused: true}
+	if len(p.Pauses) > 0 {
+		skipped.Advice = p.Pauses[0].Advice()
 	}
-}
-
-// WithAllRisks also previews a repair that is refused until a person accepts its risks.
-func (preview Previewer) WithAllRisks(accept workflows.Risks) (client.RepairPreview, error) {
-	p, err := preview(accept)
-	if event.CodeOf(err) == event.CodeCheckFailed {
-		return preview(workflows.AllRisks)
+	if left, kinds := p.Unaccepted(accepted); kinds != 0 && len(p.Pauses)+len(p.Undecided) == 0 {
+		skipped.Risks, skipped.Why = kinds, Printable(strings.Join(kinds.Reasons(left), "; "))
 	}
-	return p, err
+	return skipped
 }
 
-// SkipForRisks returns why a repair of many runs leaves one run out.
-func SkipForRisks(risks []workflows.Risk) error {
-	_, kinds := workflows.Risks(0).Left(risks)
-	return &SkippedError{Risks: kinds, Why: Printable(strings.Join(kinds.Reasons(risks), "; "))}
-}
-
-// RetryOneOfMany retries a run, or skips it if that has a risk which accept lacks.
+// RetryOneOfMany retries a run. If only a risk forbids that, it returns a SkippedError.
 func RetryOneOfMany(ctx context.Context, c *client.Client, run client.RunID, with client.RunRetry) error {
-	r, err := c.Run(ctx, run, client.Linearizable)
-	if err != nil {
-		return err
+	_, refusal := Retry(ctx, c, run, with)
+	if event.CodeOf(refusal) != event.CodeCheckFailed {
+		return refusal
 	}
-	p, err := RetryPreviewer(ctx, c, r, with).WithAllRisks(with.Accept)
-	if err != nil {
-		return err
+	p, err := c.PreviewRetry(ctx, run, with)
+	if _, kinds := p.Unaccepted(with.Accept); err != nil || kinds == 0 || len(p.Pauses)+len(p.Undecided) > 0 {
+		return refusal
 	}
-	if left, kinds := with.Accept.Left(p.Risks); kinds != 0 {
-		return SkipForRisks(left)
-	}
-	with.Strict = true
-	_, err = Retry(ctx, c, run, with)
-	return err
+	return SkipRefused(p, with.Accept)
 }
 
 // RiskMeaning says what a kind of risk means in any run.
@@ -62,7 +40,7 @@ var RiskMeaning = map[workflows.Risks]string{
 	workflows.RiskRepeat:   "work would run again with a new idempotency key, or an at-most-once step would run again",
 	workflows.RiskUndone:   "finished work would be kept, although a refund or a cleanup may have undone it, or a canceled run would forget work that it has yet to undo",
 	workflows.RiskDecided:  "a dismissal, a cancel or the answer to an update would be overruled, or a received event or signal would be lost",
-	workflows.RiskReplaced: "a parent or a later run may have done the work",
+	workflows.RiskReplaced: "a parent, a later run or a run that is still open may do the same work",
 	workflows.RiskUnknown:  "edri cannot judge a part of the history",
 }
 
@@ -75,10 +53,10 @@ type LeftRuns struct {
 
 // WhyLeft asks the cluster about one example of each kind. A bulk repair keeps no texts, so an erasure need not reach it.
 func WhyLeft(ctx context.Context, c *client.Client, p workflows.BulkProgress) (list []LeftRuns) {
-	anyRisk := client.RunRetry{Accept: workflows.AllRisks}
+	with := client.RunRetry{Accept: p.Accept}
 	for kind := range p.Skipped.Risks().Kinds() {
 		skipped, why := p.Skipped.Of(kind), RiskMeaning[kind]
-		preview, _ := c.PreviewRetry(ctx, client.RunID{ID: skipped.ID, Number: skipped.Number}, anyRisk) // the run may have changed since
+		preview, _ := c.PreviewRetry(ctx, client.RunID{ID: skipped.ID, Number: skipped.Number}, with) // the run may have changed since
 		if alike, _ := (^kind).Left(preview.Risks); len(alike) > 0 {
 			why = alike[0].Why
 		}
@@ -92,11 +70,14 @@ func WhyLeft(ctx context.Context, c *client.Client, p workflows.BulkProgress) (l
 	if r, err := c.Run(ctx, run, client.Linearizable); err != nil || NeedsNoRetry(r) != "" {
 		return list
 	}
-	preview, err := c.PreviewRetry(ctx, run, anyRisk)
+	preview, err := c.PreviewRetry(ctx, run, with)
 	why := ""
 	switch {
 	case event.CodeOf(err) == event.CodeCheckFailed:
 		why = event.AsError(err).Message
+	case len(preview.Pauses) > 0:
+		pause := preview.Pauses[0]
+		return append(list, LeftRuns{Text: fmt.Sprintf("Run %s was not retried. It would be paused, because %s. %s", pause.Run, pause.Why, pause.Advice())})
 	case len(preview.Undecided) > 0:
 		why = preview.Undecided[0].Why
 	default:
@@ -120,6 +101,6 @@ func leftUncovered(ctx context.Context, c *client.Client, p workflows.BulkProgre
 	if runs == 0 {
 		return nil
 	}
-	const why = " timed out or ended with unfinished work, which a retry cannot repair. Check that work, then reset or dismiss."
+	const why = " timed out or ended with unfinished work, which this retry has not repaired. Check that work, then reset or dismiss."
 	return []LeftRuns{{Text: event.FormatCount(runs, "run has", "runs have") + why}}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -13,7 +14,10 @@ import (
 // changed runs again, and a run can end after it was listed.
 type SkippedError struct {
 	Why   string
-	Risks workflows.Risks // for which it was skipped; 0: it does not need the change
+	Risks workflows.Risks // for which it was skipped; 0: no risk alone is the reason
+	// Refused is true if the run needs the change, but the cluster refuses it. That counts as a failure.
+	Refused bool
+	Advice  string // how to avoid the pause that the change would cause, or empty
 }
 
 // Error implements error.
@@ -55,7 +59,7 @@ func Replaced(r client.Run) string {
 
 // NeedsNoRetry returns why r needs no retry, or "".
 func NeedsNoRetry(r client.Run) string {
-	if r.Next == 0 && r.Status != workflows.Failed && !r.Paused {
+	if r.Next == 0 && !mayHaveFailure(r) && !r.Paused {
 		return "it has not failed and is not paused"
 	}
 	return Replaced(r)
@@ -80,12 +84,31 @@ func Retry(ctx context.Context, c *client.Client, run client.RunID, with client.
 	if err != nil {
 		return client.RunID{}, err
 	}
-	if r.Status != workflows.Failed && (with.Strict || with.Accept != 0) {
-		_, err := c.RetryFailedRunWith(ctx, r.RunID, with)
+	next, err := c.RetryFailedRunWith(ctx, r.RunID, with)
+	if r.Status == workflows.Running && next.Number == r.Number {
 		return client.RunID{}, err
 	}
-	if r.Status != workflows.Failed && with.Step == "" && len(with.Results) == 0 {
-		return client.RunID{}, c.RetryRunRepeating(ctx, run, with.Repeat, with.Note)
+	return next, err
+}
+
+// PreviewRetry previews Retry. The preview is empty if the run is open or completed and has no failure, because Retry then
+// says why.
+func PreviewRetry(ctx context.Context, c *client.Client, r client.Run, with client.RunRetry) (client.RepairPreview, error) {
+	p, err := c.PreviewRetry(ctx, r.RunID, with)
+	if event.CodeOf(err) == event.CodeCheckFailed && !mayHaveFailure(r) {
+		return client.RepairPreview{}, nil
 	}
-	return c.RetryFailedRunWith(ctx, r.RunID, with)
+	return p, err
+}
+
+// Cancel asks a run to end. If the run is paused, it returns the command without which the run does not see that.
+func Cancel(ctx context.Context, c *client.Client, run client.RunID, reason string) (resume string, _ error) {
+	if err := c.CancelRun(ctx, run, reason); err != nil {
+		return "", err
+	}
+	r, _ := c.Run(ctx, run, client.Linearizable) // The change has succeeded, and the user may have no permission to read the run.
+	if r.Status != workflows.Running || !r.Paused {
+		return "", nil
+	}
+	return shell.Edri("workflow resume", r.ID).String(), nil
 }

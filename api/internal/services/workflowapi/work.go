@@ -199,7 +199,7 @@ func (w *workStream) submit(ctx context.Context, list [][]byte) error {
 		return err
 	}
 	w.service.Metrics.Commits.Add(float64(len(commits)))
-	w.service.Config.Node.SubmitAs(w.caller, commits, func(i int, result []byte, err *event.Error) {
+	w.service.SubmitChecked(w.caller, commits, GateRepairs(ctx, w.service), func(i int, result []byte, err *event.Error) {
 		w.refused(err)
 		w.done(names[i], result, err)
 	})

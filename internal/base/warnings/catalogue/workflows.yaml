@@ -5,11 +5,6 @@ warnings:
     meaning: While the feature level is held, a start has returned a run that is being canceled.
     remedy: Start again when that run has ended.
 
-  - code: repair-risk
-    in: [go, python, typescript, cli]
-    meaning: A retry or reset takes a [risk](../operate/workflows/risks.md) that the call has not accepted.
-    remedy: Preview the repair, and accept the risks that you want to take.
-
   - code: missing-await
     in: [python, typescript]
     meaning: Workflow code makes a wait or a future, and may have forgotten to await it.

@@ -107,8 +107,8 @@ const schedule = is.shape<types.Schedule>({
 });
 
 const results = optional(is.recordOf(anything));
-const risks = { accept: o.texts, strict: flag };
-const retry = { run, options: options<RetryOptions>({ note: text, repeat: o.texts, step: selector, results, ...risks }) };
+const risks = { accept: o.texts, repeat: o.texts, strict: flag };
+const retry = { run, options: options<RetryOptions>({ note: text, step: selector, results, ...risks }) };
 const point = is.shape<ResetOptions>({ step: text, seq: integer, revision: integer, reason: text, dropSignals: flag, ...risks });
 
 /** The methods of Client that return no promise. */

@@ -6,7 +6,6 @@ import { readEvents } from "../reader.js";
 import type { Sessions } from "../sessions.js";
 import { type Transport, Tries } from "../transport.js";
 import type { Recorded, Run } from "../types.js";
-import { warn } from "../warnings/warnings.js";
 import { encodeRun, type Message } from "../wire.js";
 
 // A node may have a worker replay the run before it answers.
@@ -19,17 +18,17 @@ const beginnings = new Set(
 );
 
 export interface RiskOptions {
-  /** The kinds of risks that you take: repeat, undone, decided, replaced or unknown. A reset always takes repeat. */
+  /** The kinds of risks that you take: repeat, undone, decided, replaced or unknown. Any other refuses the repair. */
   accept?: readonly string[];
-  /** Any other risk refuses the repair. By default it is a warning. */
+  /** Work that runs again although it may have taken effect: by a step's name, a child's id, or RUN#SEQ. */
+  repeat?: readonly string[];
+  /** Refuses the repair unless a connected worker has replayed it first. */
   strict?: boolean;
 }
 
 export interface RetryOptions extends RiskOptions {
   /** A note that tells operators why you made this change. */
   note?: string;
-  /** Work that runs again although it may have taken effect: by a step's name, a child's id, or RUN#SEQ. */
-  repeat?: readonly string[];
   /** Limits the retry of a failed run to the work with this name. */
   step?: string;
   /** Work that has taken effect, with its results. It does not run again. */
@@ -52,6 +51,10 @@ export interface RepairPreview {
   undecided: Record<string, string>;
   /** What could go wrong, as lines for people, by kind. */
   risks: Record<string, string[]>;
+  /** The message with which the cluster would refuse the repair. It is empty if the repair would go ahead. */
+  refusal: string;
+  /** No worker has replayed the repair, so a worker's code may still pause the run. */
+  unchecked: boolean;
 }
 
 export class Repairs {
@@ -61,23 +64,15 @@ export class Repairs {
   ) {}
 
   async resume(run: Run | string, note?: string): Promise<void> {
-    await this.#checkDecided(run);
     await this.sessions.commit([{ pauseRun: { ...encodeRun(run), note } }]);
   }
 
   async retry(run: Run | string, options: RetryOptions): Promise<Run<never>> {
-    const state = await this.#state(run);
-    const hasResults = Object.keys(options.results ?? {}).length > 0;
-    if (state.status !== "FAILED" && !options.step && !hasResults && !options.accept && !options.strict) {
-      await this.#checkDecided(numbered(state), options.repeat);
-      await this.sessions.commit([{ retryRun: { ...numbered(state), note: options.note } }]);
-      return numbered(state);
-    }
-    return this.#repair("retry", encodeRetry(numbered(state), options));
+    return this.#replace("Workflows/Retry", encodeRetry(numbered(await this.#state(run)), options));
   }
 
   async reset(run: Run | string, options: ResetOptions): Promise<Run<never>> {
-    return this.#repair("reset", await this.#encodeReset(run, options));
+    return this.#replace("Workflows/Reset", await this.#encodeReset(run, options));
   }
 
   async previewRetry(run: Run | string, options: RetryOptions): Promise<RepairPreview> {
@@ -109,10 +104,10 @@ export class Repairs {
   }
 
   async #encodeReset(run: Run | string, options: Message): Promise<Message> {
-    const { step, seq, revision, reason, dropSignals, accept, strict } = options;
+    const { step, seq, revision, reason, dropSignals, repeat, accept, strict } = options;
     if ([step, seq, revision].filter(Boolean).length !== 1)
       throw new TypeError("give exactly one of step, seq and revision");
-    const request = { ...numbered(await this.#state(run)), revision, reason, dropSignals, accept, strict };
+    const request = { ...numbered(await this.#state(run)), revision, reason, dropSignals, repeat, accept, strict };
     if (revision) return request;
     for await (const event of this.history<Message>(numbered(request))) {
       if (beginnings.has(event.type) && event.data?.[step ? "name" : "seq"] === (step || seq)) return request;
@@ -123,32 +118,6 @@ export class Repairs {
 
   async #preview(request: Message): Promise<RepairPreview> {
     return decodePreview(await this.transport.call("Repairs/Preview", request, { waitMs }));
-  }
-
-  /** Retries or resets a run, and warns of the risks that the request does not accept. */
-  async #repair(kind: "retry" | "reset", request: Message): Promise<Run<never>> {
-    const { risks } = await this.#preview({ [kind]: request });
-    const repaired = await this.#replace(kind === "retry" ? "Workflows/Retry" : "Workflows/Reset", request);
-    this.#warn(risks, [...(request.accept ?? []), ...(kind === "reset" ? ["repeat"] : [])]);
-    return repaired;
-  }
-
-  #warn(risks: RepairPreview["risks"], accepted: string[]): void {
-    for (const [kind, reasons] of Object.entries(risks)) {
-      if (accepted.includes(kind)) continue;
-      warn(this.transport.judge, "repair-risk", `the repair has the risk ${kind}:`, { detail: reasons.join("; ") });
-    }
-  }
-
-  async #checkDecided(run: Run | string, repeat?: readonly string[]): Promise<void> {
-    const { undecided, risks } = await this.previewRetry(run, { repeat }).catch((error: unknown) => {
-      if (!hasCode(error, "check_failed")) throw error;
-      return decodePreview({}); // no failure has paused it
-    });
-    const names = Object.keys(undecided);
-    if (names.length === 0) return this.#warn(risks, []);
-    const reasons = Object.values(undecided).join("; ");
-    throw new EdriError("check_failed", `${reasons}: to run it again, retry with repeat: ${JSON.stringify(names)}`);
   }
 
   /** The request has the run's number, so a repeat cannot replace the new run too. */
@@ -170,11 +139,11 @@ function numbered({ id, number }: Message): Run<never> {
   return { id, number: Number(number) };
 }
 
-function decodePreview({ repeats = [], undecided = [], risks = [] }: Message): RepairPreview {
+function decodePreview({ repeats = [], undecided = [], risks = [], ...gate }: Message): RepairPreview {
   const byKind: Record<string, string[]> = {};
   for (const { kind, why } of risks) (byKind[kind] ??= []).push(why);
   const byName = Object.fromEntries(undecided.map(({ name, why }: Message) => [name, why]));
-  return { repeats, undecided: byName, risks: byKind };
+  return { repeats, undecided: byName, risks: byKind, refusal: gate.refusal ?? "", unchecked: gate.unchecked ?? false };
 }
 
 function encodeRetry(run: Run | string, { note, step, repeat, results = {}, accept, strict }: RetryOptions): Message {

@@ -3,7 +3,6 @@ package workflow
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -30,13 +29,7 @@ func (f *answerFlags) register(cmd *cobra.Command) {
 }
 
 func (f *answerFlags) answers() (list []workflows.ChangeAnswer) {
-	for _, text := range f.same {
-		name, renamed, _ := strings.Cut(text, "=")
-		list = append(list, workflows.ChangeAnswer{Name: name, Work: workflows.SameWork, RenamedTo: renamed})
-	}
-	for _, name := range f.other {
-		list = append(list, workflows.ChangeAnswer{Name: name, Work: workflows.OtherWork})
-	}
+	list = explain.ParseAnswers(f.same, f.other)
 	for _, name := range f.withdraw {
 		list = append(list, workflows.ChangeAnswer{Name: name, Work: workflows.UnknownWork})
 	}
@@ -115,30 +108,16 @@ func retryWithAnswers(ctx context.Context, a *app.App, c *client.Client, run cli
 	return done, retryDiverged(a.Ctx, a, c, r.Type)
 }
 
-// retryDiverged retries the runs of a workflow that are paused because their code differs from their history. A run
-// that the answers do not cover is paused again.
+// retryDiverged lets the paused runs of a workflow use its answers, and tells the result.
 func retryDiverged(ctx context.Context, a *app.App, c *client.Client, workflow string) error {
-	retried := 0
-	for r, err := range c.ListRuns(ctx, "paused = true and type = "+strconv.Quote(workflow), client.ListOptions{Consistency: client.Linearizable}) {
-		if err != nil {
-			return err
-		}
-		if r.Note != "divergence" || r.Defaults == "" {
-			continue
-		}
-		switch err := c.RetryRun(ctx, r.RunID, "a changed call has an answer"); event.CodeOf(err) {
-		case "":
-			retried++
-		case event.CodeCheckFailed, event.CodeRunEnded:
-			fmt.Fprintf(a.Stderr, "run %s is not retried: %s\n", explain.RunName(r.RunID), explain.Printable(event.AsError(err).Message))
-		default:
-			return fmt.Errorf("retry run %s: %w; the answer is stored, so run the command again", explain.RunName(r.RunID), err)
-		}
+	retried, refused, err := explain.RetryDiverged(ctx, c, workflow)
+	if len(refused) > 0 {
+		fmt.Fprintf(a.Stderr, "%s paused; for example, %s\n", event.FormatCount(len(refused), "run stays", "runs stay"), refused[0])
 	}
 	if retried > 0 {
 		fmt.Fprintln(a.Stderr, event.FormatCount(retried, "paused run tries", "paused runs try"), "again")
 	}
-	return nil
+	return err
 }
 
 // answerJSON is an answer about a changed call, as JSON.

@@ -112,6 +112,7 @@ func batch(ctx context.Context, c *client.Client, b batchFlags, do func(context.
 					j.Done = text
 				case errors.As(r.Err, &skip):
 					j.Skipped, j.Risks = skip.Why, skip.Risks
+					j.Refused, j.advice = skip.Refused, skip.Advice
 				case tried:
 					j.Error = r.Err.Error()
 				default:

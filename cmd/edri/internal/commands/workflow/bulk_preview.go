@@ -65,6 +65,10 @@ func previewBulk(ctx context.Context, a *app.App, c *client.Client, b workflows.
 		b.Cutoff = p.Cutoff
 		line("For exactly these runs: %s", explain.BulkCommand(b, note))
 	}
+	if p.Skipped > 0 {
+		b.Accept |= unaccepted
+		line("If the risks are right for all of them: %s", explain.BulkCommand(b, note))
+	}
 	_, err = io.WriteString(a.Stdout, text.String())
 	return err
 }

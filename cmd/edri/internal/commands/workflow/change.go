@@ -3,6 +3,7 @@ package workflow
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
+	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/base/warnings"
@@ -42,13 +44,15 @@ const batchHelp = `
 With --filter, the command applies to all matching runs and prints a result for each.
 It skips runs that no longer need the change. After an interruption, run the command again
 with --cursor to continue where it stopped. Without --cursor, the command starts from the
-beginning, and may signal or reset a run twice.
+beginning, and may signal or reset a run twice. With --cutoff, it leaves out the runs that
+have started, ended, been paused or begun to fail after that time.
 
 `
 
 func changeCommand(a *app.App, ch change) *cobra.Command {
 	var reason string
 	var b batchFlags
+	var cutoff batchCutoff
 	behind := strings.TrimPrefix(ch.use, strings.Fields(ch.use)[0]+" RUN")
 	cmd := &cobra.Command{
 		Use:     strings.Replace(ch.use, "RUN", "{RUN | --filter FILTER}", 1),
@@ -62,6 +66,7 @@ func changeCommand(a *app.App, ch change) *cobra.Command {
 	}
 	flagvalue.SelectVar(flags, &b.filter, "filter", "all runs that match, instead of RUN")
 	flags.StringVar(&b.cursor, "cursor", "", "resume at this cursor from an earlier command with the same filter")
+	flags.Var(cutoffFlag{&cutoff.limit}, "cutoff", "with --filter: leave out the runs that have changed after this time, such as 2026-05-04T14:30:00Z")
 	flags.IntVar(&b.concurrency, "concurrency", 16, "with --filter: how many runs at a time, up to 256")
 	if ch.flags != nil {
 		ch.flags(cmd)
@@ -80,10 +85,20 @@ func changeCommand(a *app.App, ch change) *cobra.Command {
 			}
 		}
 		if b.filter != "" {
-			return changeAll(ctx, a, b, func(ctx context.Context, c *client.Client, run client.RunID) (string, error) {
-				done, err := ch.do(ctx, c, run, reason)
+			cutoff.finds = flags.Changed("dry-run")
+			err := changeAll(ctx, a, b, func(ctx context.Context, c *client.Client, run client.RunID) (done string, err error) {
+				if err = cutoff.check(ctx, c, run); err == nil {
+					done, err = ch.do(ctx, c, run, reason)
+				}
 				return cmp.Or(done, ch.done), explain.SkipIfNeedless(ctx, c, run, err, ch.needless)
 			})
+			if cutoff.finds && cutoff.latest.Stamp != 0 {
+				fmt.Fprintf(a.Stderr, "to change only these runs, add --cutoff %s\n", cutoff.latest)
+			}
+			return err
+		}
+		if flags.Changed("cutoff") {
+			return cli.Usagef("--cutoff needs --filter")
 		}
 		return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 			run, err := runAt(ctx, c, args[0])
@@ -123,7 +138,18 @@ cancellation when it is resumed. A run that still waits for its --delay ends at 
 end any run at once, use 'edri workflow terminate'.`,
 		example: `  edri workflow cancel order-7 --reason 'the customer called'
   edri workflow cancel --filter 'type = "fulfil" and customer = "c-1" and status = "running"'`,
-		do: simple((*client.Client).CancelRun),
+		do: func(ctx context.Context, c *client.Client, run client.RunID, reason string) (string, error) {
+			resume, err := explain.Cancel(ctx, c, run, reason)
+			if resume == "" {
+				return "", err
+			}
+			stays := "was asked to end, but stays paused; to let it clean up and end: " + explain.Printable(resume)
+			if a.Output == output.Text {
+				return stays, nil
+			}
+			a.WarnOperator("the run " + stays) // Scripts compare the field done of the other formats.
+			return "", nil
+		},
 	})
 }
 
@@ -189,20 +215,20 @@ func signalCommand(a *app.App) *cobra.Command {
 
 func resetCommand(a *app.App) *cobra.Command {
 	var to client.Reset
-	repeats := &repeatList{riskFlags: riskFlags{app: a, implied: workflows.RiskRepeat}, meaning: explain.ResetMakesIDs}
+	repeats := &repairer{app: a, implied: workflows.RiskRepeat, meaning: explain.ResetMakesIDs}
 	return changeCommand(a, change{
 		use: "reset RUN", reason: "reason", done: "is reset",
 		about: `If the run is still open, it is terminated. A new run with the same id keeps the history
 up to the chosen point. Steps that had not finished at that point run again with new
-idempotency keys (effect ids). Even steps that are limited to one attempt (at-most-once
-steps) run again. The command lists the steps that will run again. The run's attributes
-return to the values that they had at the chosen point. Signals that arrived after the
-chosen point are delivered again, but updates are not.
+idempotency keys (effect ids). A step that is limited to one attempt (an at-most-once
+step) runs again only if you name it in --repeat. The command lists the steps that will
+run again. The run's attributes return to the values that they had at the chosen point.
+Signals that arrived after the chosen point are delivered again, but updates are not.
 
 A reset is meant to repeat work, so you do not have to pass the risk "repeat" (see below)
 to --accept. If the run has already executed a compensation, such as a refund, its
 finished steps may have been undone. If the new run would keep the result of such a step,
-you must accept the risk "undone" with --accept.` + singleRiskHelp,
+you must accept the risk "undone" with --accept.` + riskHelp,
 		short: "Restart a run from a point in its history",
 		example: `  edri workflow reset order-7 --step charge --reason 'was charged from the wrong account'
   edri workflow reset order-7 --revision 12 --drop-signals`,
@@ -212,22 +238,24 @@ you must accept the risk "undone" with --accept.` + singleRiskHelp,
 			flags.Uint64Var(&to.Seq, "seq", 0, "like --step, but with the step's number from 'edri workflow show'")
 			flags.Uint64Var((*uint64)(&to.Revision), "revision", 0, "keep the history up to and including this revision")
 			flags.BoolVar(&to.DropSignals, "drop-signals", false, "do not deliver later signals again")
+			flags.StringArrayVar(&to.Repeat, "repeat", nil, "run this at-most-once step again, although it may have taken effect")
 			repeats.register(cmd)
 			cmd.MarkFlagsMutuallyExclusive("step", "seq", "revision")
 			cmd.MarkFlagsOneRequired("step", "seq", "revision")
 		},
 		do: func(ctx context.Context, c *client.Client, run client.RunID, reason string) (string, error) {
-			ctx = repeats.patient(ctx)
 			point := to
-			point.Reason = reason
-			choice, err := repeats.choose(ctx, run, func(workflows.Risks) (client.RepairPreview, error) {
-				return c.PreviewReset(ctx, run, point)
+			point.Reason, point.Strict = reason, repeats.strict
+			return repeats.repair(run, repair{
+				preview: func(accept workflows.Risks) (client.RepairPreview, error) {
+					point.Accept = accept
+					return c.PreviewReset(ctx, run, point)
+				},
+				do: func(accept workflows.Risks) (client.RunID, error) {
+					point.Accept = accept
+					return c.ResetRun(ctx, run, point)
+				},
 			})
-			if err != nil {
-				return "", err
-			}
-			point.Accept, point.Strict = choice.accept, choice.strict
-			return repeats.around(run, choice, func() (client.RunID, error) { return c.ResetRun(ctx, run, point) })
 		},
 		needless: explain.Replaced,
 	})

@@ -29,7 +29,7 @@ func exportFailedRuns(ctx context.Context, a *app.App, dir string, limit uint64,
 func warnOfFailedRuns(a *app.App, differences []string) {
 	const most = 10
 	if more := len(differences) - most; more > 0 {
-		differences = append(differences[:most], fmt.Sprint(event.FormatCount(more, "more failed run differs", "more failed runs differ"), " from this code"))
+		differences = append(differences[:most], fmt.Sprint("failed runs differ from this code in ", event.FormatCount(more, "more way")))
 	}
 	a.Warn(warnings.FailedRunDiffers, differences...)
 }

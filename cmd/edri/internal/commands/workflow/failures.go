@@ -134,7 +134,7 @@ func dismissCommand(a *app.App) *cobra.Command {
 	return changeCommand(a, change{
 		use: "dismiss RUN", short: "Mark a failed run as needing no repair", reason: "note", done: "is dismissed",
 		about: `The run keeps its status, but 'edri workflow failures' no longer counts it. If you later
-retry or reset the run, edri warns that you are overruling a dismissal. This risk is named
+retry or reset the run, you must accept that you overrule a dismissal. This risk is named
 "decided". The command names any work that the run has left unfinished, such as a refund.`,
 		example: `  edri workflow dismiss order-7 --note 'refunded by hand'`,
 		do: func(ctx context.Context, c *client.Client, run client.RunID, note string) (string, error) {

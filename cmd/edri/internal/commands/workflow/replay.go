@@ -133,7 +133,7 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 		return err
 	}
 	var good, bad, changed, answered uint64
-	var differences []string // of failed runs
+	var found, differences findings // of open runs, and of failed runs
 	out := output.NewListWriter(a.Stdout, a.Output)
 	walk := func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || filepath.Ext(path) != ".jsonl" {
@@ -150,7 +150,7 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 		}
 		if checking.IsOfFailedRun(file) && !result.Astray {
 			if failed != "" {
-				differences = append(differences, fmt.Sprintf("look at the failed run %s before you retry it: %s", explain.RunName(runs[file]), gist.Error(failed)))
+				differences.add("before a retry, look at the failed run "+explain.RunName(runs[file]), gist.Error(failed))
 			}
 			return nil
 		}
@@ -168,23 +168,19 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 		} else {
 			bad++
 		}
-		if failed == "" && a.Output == output.Text {
-			return nil
-		}
 		checked := newCheckedJSON(file, failed, runs)
 		checked.GoesOn = result.GoesOn
-		return out.Item(
-			func(b []byte) ([]byte, error) {
-				name := explain.Printable(file)
-				if checked.Number != 0 {
-					name = explain.RunName(runs[file])
-				}
-				return fmt.Appendf(b, "%s: %s", name, explain.Printable(gist.Error(failed))), nil
-			},
-			func(b []byte) ([]byte, error) { return output.AppendJSONLine(b, checked) },
-		)
+		switch {
+		case a.Output != output.Text:
+			return out.Item(nil, func(b []byte) ([]byte, error) { return output.AppendJSONLine(b, checked) })
+		case failed != "" && checked.Number != 0:
+			found.add(explain.RunName(runs[file]), explain.Printable(gist.Error(failed)))
+		case failed != "":
+			found.add(explain.Printable(file), explain.Printable(gist.Error(failed)))
+		}
+		return nil
 	}
-	if err := errors.Join(filepath.WalkDir(dir, walk), out.Close()); err != nil {
+	if err := errors.Join(filepath.WalkDir(dir, walk), out.Close(), found.write(a.Stdout)); err != nil {
 		return err
 	}
 	if answered > 0 {
@@ -200,7 +196,7 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 	if bad > 0 {
 		return app.KeepLines(fmt.Errorf("%s cannot continue with this code, %d can%s", event.FormatCount(bad, "run"), good, advice))
 	}
-	warnOfFailedRuns(a, differences)
+	warnOfFailedRuns(a, differences.lines())
 	if changed > 0 && !check.allowChanged {
 		return fmt.Errorf("%s would continue with other inputs than recorded; if you meant that, give --allow-changed-inputs", event.FormatCount(changed, "run"))
 	}

@@ -1,39 +1,33 @@
 package workflow
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
-	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
 const riskHelp = `
 
-Before edri retries or resets (repairs) a run, it checks for these risks:
+The cluster refuses a retry or a reset (a repair) that has one of these risks, unless you
+list the risk in --accept:
   repeat    work gets a new idempotency key, or an at-most-once step runs again
   undone    finished work is kept, although a refund or a cleanup may have undone it,
             or a run that stays canceled forgets work that it has yet to undo
   decided   the repair overrides a dismissal, a cancellation or the answer to an update,
             or a wait or a child starts again without an event or signal that it had
-  replaced  the parent run, or a later run with the same id, may have done the work,
-            or another run of the same schedule is in progress
+  replaced  the parent run, a later run with the same id, or a run that is still open
+            may do the same work
   unknown   edri cannot check part of the history, such as a deleted child run
-When you repair many runs at once, a run is skipped if it has a risk that you have not
-listed in --accept.`
-
-const singleRiskHelp = riskHelp + `
-For a single run, the command asks for confirmation if it runs in a terminal. Outside a
-terminal, the command prints a warning, or fails if you give --strict.`
+It also refuses a repair if the code of a connected worker would pause the run. A refusal
+changes nothing. It lists all reasons, and prints the command that accepts them.`
 
 // acceptFlag is the value of --accept.
 type acceptFlag struct{ *workflows.Risks }
@@ -51,91 +45,104 @@ func acceptVar(cmd *cobra.Command, accept *workflows.Risks) {
 	cmd.Flags().Var(acceptFlag{accept}, "accept", "accept these risks: "+strings.Join(workflows.AllRisks.Names(), ", "))
 }
 
-// riskFlags decides about the risks of a retry or a reset.
-type riskFlags struct {
+// repairer makes the retries or resets of one command, and tells which work they repeat.
+type repairer struct {
 	app     *app.App
 	cmd     *cobra.Command
 	accept  workflows.Risks
 	implied workflows.Risks // by the command
 	strict  bool
 	dryRun  bool
+	meaning string
+
+	mu   sync.Mutex      // with --filter, many runs are changed at once
+	said map[string]bool // the sentences that are said only once
 }
 
-func (f *riskFlags) register(cmd *cobra.Command) {
-	f.cmd = cmd
+// repair is the retry or reset of one run. Both functions take the accepted risks.
+type repair struct {
+	preview func(workflows.Risks) (client.RepairPreview, error)
+	do      func(workflows.Risks) (client.RunID, error)
+}
+
+func (f *repairer) register(cmd *cobra.Command) {
+	f.cmd, f.said = cmd, map[string]bool{}
 	acceptVar(cmd, &f.accept)
-	cmd.Flags().BoolVar(&f.strict, "strict", false, "fail if the repair has a risk that is not listed in --accept")
-	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "only list the risks and the work that would be repeated")
+	cmd.Flags().BoolVar(&f.strict, "strict", false, "fail unless a connected worker has replayed the repair first")
+	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "only list the risks and the work that would be repeated; fail if the repair would be refused")
 }
 
-func (f *riskFlags) many() bool { return f.cmd.Flags().Changed("filter") }
-
-func (f *riskFlags) asks() bool { return !f.many() && !f.strict && !f.dryRun && canAsk(f.app) }
-
-// patient lifts the command's deadline if a person may have to think. Each call keeps its own.
-func (f *riskFlags) patient(ctx context.Context) context.Context {
-	if f.asks() {
-		return f.app.Ctx
+// repair repairs a run unless it is a dry run, and lists the work. It returns the text of the change.
+func (f *repairer) repair(run client.RunID, r repair) (string, error) {
+	accept := f.accept
+	p, err := r.preview(accept)
+	if err == nil && p.Refusal != "" && f.meantByFilter(run, p.Risks) {
+		accept |= workflows.RiskDecided
+		p, err = r.preview(accept)
 	}
-	return ctx
+	if err != nil {
+		return "", err
+	}
+	if f.dryRun {
+		f.list(run, p, "would repeat")
+	}
+	switch {
+	case p.Refusal != "" && f.cmd.Flags().Changed("filter"):
+		return "", explain.SkipRefused(p, accept|f.implied)
+	case p.Refusal != "" || f.dryRun:
+		return "is unchanged", explain.Refusal(p)
+	}
+	next, err := r.do(accept)
+	if err != nil {
+		return "", err
+	}
+	if next.Number == 0 { // it was only paused
+		f.list(run, client.RepairPreview{Unchecked: p.Unchecked}, "")
+		return "", nil
+	}
+	f.list(run, p, "repeats")
+	return "goes on as " + explain.RunName(next), nil
 }
 
-// riskChoice is how one run is repaired.
-type riskChoice struct {
-	preview client.RepairPreview
-	accept  workflows.Risks
-	strict  bool
-}
-
-// choose previews a repair, and asks the person or skips the run if it has a risk.
-func (f *riskFlags) choose(ctx context.Context, run client.RunID, preview explain.Previewer) (c riskChoice, err error) {
-	many, asks := f.many(), f.asks()
-	c = riskChoice{accept: f.accept, strict: f.strict}
-	if asks || many {
-		c.preview, err = preview.WithAllRisks(f.accept)
-	} else {
-		c.preview, err = preview(f.accept)
+// list writes the repeated work. In a dry run, it also writes each risk and the work that needs a decision.
+func (f *repairer) list(run client.RunID, p client.RepairPreview, verb string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	line := func(format string, args ...any) {
+		fmt.Fprintln(f.app.Stderr, explain.Printable(fmt.Sprintf(format, args...)))
 	}
-	if err != nil || f.dryRun {
-		return c, err
-	}
-	c.accept |= f.meantByFilter(run, c.preview.Risks)
-	// A risk that comes after the preview must not slip through.
-	c.strict = c.strict || many || asks
-	switch left, kinds := c.preview.Unaccepted(c.accept | f.implied); {
-	case kinds == 0, len(c.preview.Undecided) > 0: // the repair's refusal names that work
-	case many:
-		err = explain.SkipForRisks(left)
-	case asks:
-		c.accept |= kinds
-		err = askToTake(ctx, f.app, left)
-	}
-	return c, err
-}
-
-func canAsk(a *app.App) bool {
-	keyboard, ok := a.Stdin.(io.Writer)
-	return ok && output.OnTerminal(keyboard) && output.OnTerminal(output.Unfiltered(a.Stderr))
-}
-
-func askToTake(ctx context.Context, a *app.App, risks []workflows.Risk) error {
-	for _, risk := range risks {
-		fmt.Fprintf(a.Stderr, "risk %s: %s\n", risk.Kind, explain.Printable(risk.Why))
-	}
-	fmt.Fprint(a.Stderr, "Go on? [y/N] ")
-	answer := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(a.Stdin).ReadString('\n') // an error means no
-		answer <- strings.ToLower(strings.TrimSpace(line))
-	}()
-	select {
-	case <-ctx.Done():
-	case said := <-answer:
-		if said == "y" || said == "yes" {
-			return nil
+	once := func(sentence string) {
+		if !f.said[sentence] {
+			f.said[sentence] = true
+			line("%s", sentence)
 		}
 	}
-	return errors.New("the run is unchanged")
+	for _, work := range p.Repeats {
+		line("%s %s %s", run.ID, verb, work)
+	}
+	for _, u := range p.Undecided {
+		needs := "--repeat or --result"
+		if u.RepeatOnly {
+			needs = "--repeat"
+		}
+		line("%s needs %s: %s", u.Name, needs, u.Why)
+	}
+	for _, warning := range p.Warnings {
+		f.app.WarnOperator(warning)
+	}
+	risks, kinds := f.implied.Left(p.Risks)
+	if verb != "" && kinds&workflows.RiskRepeat == 0 { // else the ids may not stay
+		once(f.meaning)
+	}
+	if p.Unchecked {
+		once(explain.RepairUnchecked)
+	}
+	if !f.dryRun {
+		return
+	}
+	for _, risk := range risks {
+		line("risk %s: %s", risk.Kind, risk.Why)
+	}
 }
 
 // writeSkipped says why a bulk repair has left runs.

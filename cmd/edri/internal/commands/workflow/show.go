@@ -91,7 +91,7 @@ func writeRun(ctx context.Context, a *app.App, c *client.Client, r client.Run) e
 	if explain.LacksWorker(r) {
 		defer a.WarnOfMissingPermissions(ctx, c, "workflow", r.Type)
 	}
-	out := bytes.NewBuffer(renderRun(r, t, movesTo))
+	out := bytes.NewBuffer(renderRun(r, t, movesTo, func(d *explain.Diagnosis) { d.AskGate(ctx, c, r) }))
 	writeRetryAdvice(out, r, explain.AdviseRetry(ctx, c, r))
 	_, err := out.WriteTo(a.Stdout)
 	return output.WrapWrite(err)
@@ -101,8 +101,8 @@ func writeRun(ctx context.Context, a *app.App, c *client.Client, r client.Run) e
 const longHistory = 10_000
 
 // renderRun draws a run: its head, its timeline, and the things that it waits for. movesTo is a
-// version with workers that the run can begin with, or 0.
-func renderRun(r client.Run, t *explain.Timeline, movesTo uint32) []byte {
+// version with workers that the run can begin with, or 0. correct may change the advice for a paused run.
+func renderRun(r client.Run, t *explain.Timeline, movesTo uint32, correct ...func(*explain.Diagnosis)) []byte {
 	var out bytes.Buffer
 	writeRunHead(&out, r, t, movesTo)
 	if len(t.Items) > 0 {
@@ -117,7 +117,11 @@ func renderRun(r client.Run, t *explain.Timeline, movesTo uint32) []byte {
 		writeStepStack(&out, t)
 	}
 	if t.Pause != nil && r.Paused {
-		writePause(&out, t.Pause.Diagnose(r))
+		d := t.Pause.Diagnose(r)
+		for _, f := range correct {
+			f(&d)
+		}
+		writePause(&out, d)
 	}
 	if len(t.Waits(r)) > 0 || explain.WaitsForInput(r) {
 		out.WriteString("\nwaits for\n")

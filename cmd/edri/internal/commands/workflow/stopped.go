@@ -2,26 +2,21 @@ package workflow
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/workflows"
 )
 
-// meantByFilter returns the risk decided if the filter asks for canceled or terminated runs, and the repair
-// overrules no decision besides that end of the run.
-func (f *riskFlags) meantByFilter(run client.RunID, risks []workflows.Risk) workflows.Risks {
+// meantByFilter reports whether the filter asks for canceled or terminated runs, and the repair overrules no decision
+// besides that end of the run.
+func (f *repairer) meantByFilter(run client.RunID, risks []workflows.Risk) bool {
 	decided, _ := (^workflows.RiskDecided).Left(risks)
-	if f.strict || len(decided) != 1 {
-		return 0
+	if len(decided) != 1 || decided[0].Run != run.ID {
+		return false
 	}
-	for _, status := range []workflows.Status{workflows.Canceled, workflows.Terminated} {
-		if strings.HasPrefix(decided[0].Why, "run "+run.ID+" was "+string(status)) && asksForStatus(f.cmd.Flag("filter").Value.String(), status) {
-			return workflows.RiskDecided
-		}
-	}
-	return 0
+	status, ok := map[string]workflows.Status{workflows.FactCanceled: workflows.Canceled, workflows.FactTerminated: workflows.Terminated}[decided[0].Fact]
+	return ok && asksForStatus(f.cmd.Flag("filter").Value.String(), status)
 }
 
 // asksForStatus reports whether a filter of runs names a status, as in status = "terminated".

@@ -222,6 +222,10 @@ type changedJSON struct {
 	Skipped string          `json:"skipped,omitempty"` // why the run needs no change
 	Error   string          `json:"error,omitempty"`
 	Risks   workflows.Risks `json:"risks,omitempty"` // for which it was skipped
+	// Refused says that a skipped run needs the repair, but the cluster refuses it.
+	Refused bool `json:"refused,omitempty"`
+
+	advice string // see explain.SkippedError
 }
 
 func definitionsCommand(a *app.App) *cobra.Command {

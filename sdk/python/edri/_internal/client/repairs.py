@@ -14,7 +14,6 @@ from ..._values import Message, Recorded, Run
 from ..checks.options import checked
 from ..operations.run_names import encode_run
 from ..values.encode import to_json
-from ..warnings.warn import warn
 from .events import Base
 
 # A node may have a worker replay the run before it answers.
@@ -39,6 +38,10 @@ class RepairPreview:
     """The work that may have taken effect, by its name, with the reason. A retry needs each in repeat or results."""
     risks: Mapping[str, list[str]] = field(default_factory=dict)
     """What could go wrong, as lines for people, by kind: repeat, undone, decided, replaced or unknown."""
+    refusal: str = ""
+    """The message with which the cluster would refuse the repair. It is empty if the repair would go ahead."""
+    unchecked: bool = False
+    """No worker has replayed the repair, so a worker's code may still pause the run."""
 
 
 @checked
@@ -55,7 +58,6 @@ class RepairCalls(Base):
 
         note: A note that tells operators why you made this change.
         """
-        await self._check_decided(encode_run(run), ())
         await self._execute({"pauseRun": {**encode_run(run), "note": note}})
 
     async def retry(
@@ -73,17 +75,14 @@ class RepairCalls(Base):
 
         Returns the run that goes on, which for a failed run is a new one. step limits the retry to one name.
         Work that may have taken effect must be named: in repeat to run it again, or in results to give its result.
-        accept names the kinds of risks that you take. Any other risk is logged, or with strict refuses the retry.
+        accept names the kinds of risks that you take. Any other risk refuses the retry, with the code check_failed.
+        So does a connected worker whose code would pause the run. strict also refuses it if no worker has replayed it.
 
         note: A note that tells operators why you made this change.
         """
         state = await self._state(run)
-        if state["status"] != "FAILED" and not (step or results or accept or strict):
-            await self._check_decided(_numbered(state), repeat)
-            await self._execute({"retryRun": {**_numbered(state), "note": note}})
-            return _with_number(run, state["number"])
         request = {**_numbered(state), "note": note, **_choices(step, repeat, results)}
-        return await self._repair(run, "retry", {**request, **_policy(accept, strict)})
+        return await self._replace(run, "Workflows/Retry", {**request, **_policy(accept, strict)})
 
     async def retry_now(self, run: Run | str, *, seq: int = 0) -> None:
         """Ends the backoff of a run's failed steps, or of the step with this number.
@@ -101,6 +100,7 @@ class RepairCalls(Base):
         seq: int = 0,
         revision: int = 0,
         drop_signals: bool = False,
+        repeat: Sequence[str] = (),
         accept: Sequence[str] = (),
         strict: bool = False,
     ) -> Run:
@@ -108,13 +108,13 @@ class RepairCalls(Base):
 
         The point is before the first step with a name or a number, or after the history's event with a revision.
         The new run gets the later signals again, unless drop_signals is set.
-        accept and strict are as in retry. A reset always accepts "repeat". After a compensation it needs "undone".
+        repeat names the at-most-once steps that may run again. accept and strict are as in retry.
 
         reason: An explanation that edri records with the run.
         seq: Resets to the point before the step with this sequence number.
         """
         request = {**await self._point(run, step, seq, revision), "reason": reason, "dropSignals": drop_signals}
-        return await self._repair(run, "reset", {**request, **_policy(accept, strict)})
+        return await self._replace(run, "Workflows/Reset", {**request, "repeat": _names(repeat), **_policy(accept, strict)})
 
     async def preview_retry(
         self,
@@ -125,14 +125,14 @@ class RepairCalls(Base):
         results: Mapping[str, Any] | None = None,
         accept: Sequence[str] = (),
     ) -> RepairPreview:
-        """Tells what retry would repeat, or raises its error. It changes nothing.
+        """Tells what retry would repeat, and why it would be refused. It changes nothing.
 
         See Client.retry for the options.
         """
         return await self._preview({"retry": {**encode_run(run), **_choices(step, repeat, results), **_policy(accept)}})
 
     async def preview_reset(self, run: Run | str, *, step: str = "", seq: int = 0, revision: int = 0) -> RepairPreview:
-        """Tells what reset would repeat, or raises its error. It changes nothing.
+        """Tells what reset would repeat, and why it would be refused. It changes nothing.
 
         See Client.reset for the options.
         """
@@ -182,28 +182,8 @@ class RepairCalls(Base):
         for risk in answer.get("risks", []):
             risks.setdefault(risk["kind"], []).append(risk["why"])
         undecided = {u["name"]: u["why"] for u in answer.get("undecided", [])}
-        return RepairPreview(answer.get("repeats", []), undecided, risks)
-
-    async def _repair(self, run: Run | str, kind: str, request: Message) -> Run:
-        """Retries or resets a run, and warns of the risks that the request does not accept."""
-        risks = (await self._preview({kind: request})).risks
-        repaired = await self._replace(run, "Workflows/" + kind.title(), request)
-        _warn(risks, request["accept"] + (["repeat"] if kind == "reset" else []))
-        return repaired
-
-    async def _check_decided(self, run: Message, repeat: Sequence[str]) -> None:
-        request = {"retry": {**run, **_choices("", repeat, None)}}
-        try:
-            preview = await self._preview(request)
-        except Error as error:
-            if error.code == "check_failed":  # no failure has paused it
-                return
-            raise
-        undecided = preview.undecided
-        if undecided:
-            reasons = "; ".join(undecided.values())
-            raise Error("check_failed", f"{reasons}: to run it again, retry with repeat={[*undecided]}")
-        _warn(preview.risks, [])
+        refusal, unchecked = answer.get("refusal", ""), answer.get("unchecked", False)
+        return RepairPreview(answer.get("repeats", []), undecided, risks, refusal, unchecked)
 
     async def _replace(self, run: Run | str, procedure: str, request: Message) -> Run:
         """The request has the run's number, so a repeat cannot replace the new run too."""
@@ -225,17 +205,15 @@ def _numbered(state: Message) -> Message:
 
 def _choices(step: str, repeat: Sequence[str], results: Mapping[str, Any] | None) -> Message:
     encoded = {name: to_json(result) for name, result in (results or {}).items()}
-    return {"step": step, "repeat": [repeat] if isinstance(repeat, str) else list(repeat), "results": encoded}
+    return {"step": step, "repeat": _names(repeat), "results": encoded}
 
 
 def _policy(accept: Sequence[str], strict: bool = False) -> Message:
-    return {"accept": [accept] if isinstance(accept, str) else list(accept), "strict": strict}
+    return {"accept": _names(accept), "strict": strict}
 
 
-def _warn(risks: Mapping[str, list[str]], accepted: list[str]) -> None:
-    for kind, reasons in risks.items():
-        if kind not in accepted:
-            warn("repair-risk", f"the repair has the risk {kind}: {'; '.join(reasons)}")
+def _names(names: Sequence[str]) -> list[str]:
+    return [names] if isinstance(names, str) else list(names)
 
 
 def _with_number(run: Run | str, number: str) -> Run:
