@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
@@ -20,8 +19,7 @@ import (
 
 func TestNoCallResumesAnAtMostOnceStepUnasked(t *testing.T) {
 	t.Parallel()
-	var logged lockedBuffer
-	s := startWith(t, single(t), Options{Logger: slog.New(slog.NewTextHandler(&logged, nil))})
+	s := startWith(t, single(t), Options{})
 	c := clientOf(t, s)
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
@@ -62,17 +60,17 @@ func TestNoCallResumesAnAtMostOnceStepUnasked(t *testing.T) {
 		t.Error(err)
 	}
 
-	// Older Go clients commit the operation without asking first. The node logs each repeat, but not a pause.
+	// A commit passes the same gate.
 	commits := connect.NewClient[edriv1.Commit, edriv1.CommitResult](http.DefaultClient, s.URL()+rpcnames.EventsCommitProcedure)
-	for i, op := range []string{`"pauseRun":{"id":"p","paused":true}`, `"pauseRun":{"id":"p"}`, `"retryRun":{"id":"p"}`} {
+	for _, op := range []string{`"pauseRun":{"id":"p"}`, `"retryRun":{"id":"p"}`, `"resetRun":{"id":"p","revision":1,"dropSignals":true}`} {
 		await(ctx, t, "the step pauses the run again", isPaused)
 		var commit edriv1.Commit
 		if err := protojson.Unmarshal([]byte(`{"ops":[{`+op+`}]}`), &commit); err != nil {
 			t.Fatal(err)
 		}
 		_, err := commits.CallUnary(ctx, connect.NewRequest(&commit))
-		if got := strings.Count(logged.String(), "asks to repeat an at-most-once step"); err != nil || got != i+1 {
-			t.Errorf("%s: got %d warnings and %v, want %d warnings", op, got, err, i+1)
+		if err == nil || !strings.Contains(err.Error(), "at most once") && !strings.Contains(err.Error(), "Workflows.Reset") {
+			t.Errorf("%s: got %v, want a refusal", op, err)
 		}
 	}
 }

@@ -232,7 +232,7 @@ func drawNode(t *rapid.T, depth int, ids *int) node {
 }
 
 // closeNested has the children of children be terminated with them. Else one of a child that
-// a reset starts again may be under way, and its id is not free: see docs/operate/workflows/reset.md.
+// a reset starts again may be under way, and its id is not free: see docs/operate/workflows/retry.md#reset-a-run.
 func (n *node) closeNested(within bool) {
 	if within {
 		n.OnClose = ""

@@ -64,8 +64,9 @@ func TestTheAuditShowsTheRiskThatEndedAPause(t *testing.T) {
 	bank.deploy(r, "pay:ann pay:bob pay:cy", losesAnswerFor("bob"))
 	r.says(6, "workflow start payroll --id p --wait")
 	bank.deploy(r, "pay:ann pay:cy", losesAnswerFor(""))
-	r.says(exitOK, "workflow retry p")
-	r.awaits(exitOK, "workflow show p", "--accept repeat")
+	r.awaits(4, "workflow retry p --dry-run", "--accept repeat")
+	r.says(exitOK, "workflow retry p --accept repeat")
+	r.awaits(exitOK, "workflow show p", "or accept the risk")
 	r.says(exitOK, "workflow retry p --accept repeat,replaced"+ann) // it has only the first
 	r.prints("audit --actor token/ann --consistency linearizable", `.* edri.control.risks_accepted +{"run":"p/\d+","risks":\["repeat"\]}`)
 }

@@ -15,11 +15,17 @@ func TestOneAnswerLetsAllRunsOfADeployContinue(t *testing.T) {
 		r.awaits(exitOK, "workflow show "+id, "run only the failed steps again")
 	}
 	const mended = "workflow check -- payroll pay:ann pay:Bob"
-	r.says(1, mended, `the unfinished step 2 "pay"`, "edri workflow answer payroll --same-work pay", "3 runs cannot continue")
+	r.says(1, mended, `the unfinished step 2 "pay"`, "edri workflow answer payroll --same-work pay", "and 2 other runs", "3 runs cannot continue")
 
 	bank.deploy(r, "pay:ann pay:Bob", losesAnswerFor(""))
-	r.says(exitOK, "workflow retry p")
+	r.awaits(4, "workflow retry p --dry-run", "run p would be paused", "edri workflow answer payroll --same-work pay")
+	r.says(exitOK, "workflow retry-all payroll --dry-run", "3 runs would be skipped", "edri workflow answer payroll --same-work pay")
+	r.says(1, "workflow retry-all payroll", "Retried 0 of 3 runs", "edri workflow answer payroll --same-work pay")
+	bank.stop()
+	r.awaits(4, "workflow retry p --strict", "no worker has replayed run p")
+	r.says(exitOK, "workflow retry p", "unchecked")
 	r.says(exitOK, "workflow retry q")
+	bank.deploy(r, "pay:ann pay:Bob", losesAnswerFor(""))
 	r.awaits(exitOK, "workflow show p", "edri workflow answer payroll --same-work pay", "edri workflow answer payroll --other-work pay")
 	r.awaits(exitOK, "workflow show q", "edri workflow answer payroll --same-work pay")
 	r.says(1, "workflow check -- payroll pay:ann", "edri workflow answer payroll --other-work pay")

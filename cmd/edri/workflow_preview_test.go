@@ -37,7 +37,7 @@ func TestARefusedDryRunListsTheRisks(t *testing.T) {
 	r := newRestorable(t)
 	consoletest.OpenShop(t, r.client(io.Discard)).Order("ship", 1)
 	r.says(4, "workflow retry order-1 --dry-run", "order-1 would repeat step charge",
-		"warning: risk repeat: run order-1 can only start over", "add --accept repeat")
+		"risk repeat: run order-1 can only start over", "edri workflow retry order-1 --accept repeat")
 }
 
 func TestOnlyAnEndedRunOwesARefundAndItsDismissalSaysSo(t *testing.T) {

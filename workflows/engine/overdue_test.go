@@ -88,7 +88,7 @@ func TestAResetThatStaysCanceledReportsOnlyForgottenWork(t *testing.T) {
 	plan := o.planReset("child", 1)
 	_, kinds := workflows.RiskRepeat.Left(plan.Risks)
 	equal(t, "the risk before the refund is registered", kinds, workflows.RiskUndone)
-	equal(t, "the refusal before the refund is registered", plan.Refusal, nil)
+	equal(t, "the refusal before the refund is registered", event.CodeOf(plan.Refusal), event.CodeCheckFailed)
 
 	o.Must(o.owingAdvance("child", ownRecord(workflows.KindStepFailed, `{"seq":2,"name":"refund","compensation":true}`)))
 	equal(t, "the refusal to discard a failed refund", o.planReset("child", 2).Refusal, nil)

@@ -27,7 +27,7 @@ func (p *plant) failByStep(id string) {
 // plannedRetry returns the operation that a node would propose.
 func (p *plant) plannedRetry(id string) *edriv1.Op {
 	p.Helper()
-	plan, err := new(Engine).PlanRetry(context.Background(), p.Core.View, Retry{Run: id})
+	plan, err := new(Engine).PlanRetry(context.Background(), p.Core.View, Retry{Run: id, Accept: workflows.RiskDecided})
 	if err != nil {
 		p.Fatalf("plan the retry: %v", err)
 	}

@@ -28,12 +28,12 @@ func TestARefusedRetryNamesEveryRiskThatAcceptWouldCover(t *testing.T) {
 		h, ask := hooks.Of(w.Cluster), engine.Retry{Run: "o", Number: w.passWords("bad x"), Preview: true}
 		w.passWords("y")
 		for accept, texts := range map[workflows.Risks][]string{
-			0:                      {startsOver, passed, replaced, "add --accept repeat,replaced"},
+			0:                      {startsOver, passed, replaced, "--accept repeat,replaced"},
 			workflows.RiskReplaced: {startsOver, passed},
-			workflows.RiskRepeat:   {replaced, "add --accept replaced"},
+			workflows.RiskRepeat:   {replaced, "--accept repeat,replaced"},
 		} {
 			ask.Accept = accept
-			_, err := h.Engine.PlanRetry(w.Context(), h.Node.View, ask)
+			err := w.refusalOfRetry(ask)
 			for _, text := range texts {
 				wantRefusal(w, err, text)
 			}

@@ -38,7 +38,7 @@ var (
 			return "", workflows.NewError("bad luck", "the first time", nil)
 		}
 		return "luck", nil
-	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 1}})
+	}, workflows.StepOptions{Retry: workflows.Retry{NonRetryable: []string{"bad luck"}}})
 
 	hangingStep = workflows.NewStep("hangs", func(ctx context.Context, _ string) (string, error) {
 		<-ctx.Done()
@@ -212,7 +212,7 @@ var questions = []question{
 		"check_failed: run ID/N is not paused"},
 	{"a retry of a failed run", retried("tries"), `completed "luck"`},
 	{"a retry of a run that compensated", retried("undoes"),
-		"check_failed: run ID/N did more than end after its step had failed: step.completed 2 effect; reset it to an earlier point. In a retry, run ID can only start over, so the step unlucky would run again with a new idempotency key. If that is right, add --accept repeat"},
+		"check_failed: run ID/N did more than end after its step had failed: step.completed 2 effect; reset it to an earlier point. In a retry, run ID can only start over, so the step unlucky would run again with a new idempotency key. If that is right, run: edri workflow retry ID --accept repeat"},
 	{"a retry of a run that completed", then(func(s *scene) error { return s.Retry(s.ctx, s.id) }),
 		"run_ended: run ID/N has ended: completed"},
 	{"a completion of a step that runs", hanging(func(s *scene) error { return s.Complete(s.ctx, s.id, "hangs", `"by hand"`) }),

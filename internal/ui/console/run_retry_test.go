@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -70,11 +71,43 @@ func TestADialogConfirmsTheRetryOfAChildThatCleanedUp(t *testing.T) {
 	h.await("run?id=c", "Retry the failed steps")
 
 	run := fmt.Sprint("c/", h.run("c").Number)
-	h.expect(h.await("do/run.retry?run="+run, "Run tidy again"), http.StatusOK, "Run c again", "has stood still since the failure")
-	if r := h.do("run.retry", "run", run, "repeat:tidy", "on"); r.Status == http.StatusOK {
+	h.expect(h.await("do/run.retry?run="+run, "if step tidy undid work"), http.StatusOK, "has gone on after the failure", "has stood still since the failure")
+	if r := h.do("run.retry", "run", run, "accept:undone", "on"); r.Status == http.StatusOK {
 		t.Errorf("a retry with half a decision: %s", r.Text())
 	}
-	h.expect(h.do("run.retry", "run", run, "repeat:tidy", "on", "repeat:c", "on"), http.StatusOK)
+	h.expect(h.do("run.retry", "run", run, "accept:undone", "on", "accept:replaced", "on", "accept:repeat", "on"), http.StatusOK)
+}
+
+func TestTheConsoleOffersTheAnswerThatARetryNeeds(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	h := open(t)
+	var amount atomic.Int64
+	charge := workflows.NewStep("charge", func(_ context.Context, n int64) (string, error) {
+		if n == 0 {
+			return "", errors.New("the bank is down")
+		}
+		return "paid today", nil
+	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 2, Initial: time.Millisecond}})
+	order := workflows.Define("order", 1, func(ctx workflows.Context, _ string) (string, error) { return charge.Do(ctx, amount.Load()) })
+	runner, err := workflows.NewRunner(workflows.Config{}, order)
+	h.must(err)
+	var worker sync.WaitGroup
+	worker.Go(func() { _ = runner.Run(t.Context(), h.client) })
+	t.Cleanup(worker.Wait)
+	_, err = order.Start(t.Context(), h.client, "", workflows.StartOptions{ID: "o"})
+	h.must(err)
+	h.await("failures", "1 unresolved")
+
+	amount.Store(7) // as after a deploy
+	run := fmt.Sprint("o/", h.run("o").Number)
+	const same = "It is the same work"
+	h.expect(h.get("run?id=o"), http.StatusOK, "A deploy has changed", same)
+	h.expect(h.get("do/run.retry?run="+run), http.StatusOK, "would be paused", same)
+	h.expect(h.get("do/runs.retry?type=order&group=all"), http.StatusOK, "would pause them", same)
+	h.expect(h.do("runs.answer", "type", "order", "same-work", "charge"), http.StatusOK, "edri workflow answer order --same-work charge")
+	h.expect(h.do("run.retry", "run", run), http.StatusOK)
+	h.await("run?id=o", "paid today")
 }
 
 func TestTheDialogOfAResetShowsItsWarnings(t *testing.T) {
@@ -135,7 +168,7 @@ func TestARefundedRunOffersToStartOverAndRepeatsNoRefund(t *testing.T) {
 	run := consoletest.OpenShop(t, h.client).Order("ship", 1)[0]
 	h.expect(h.get("run?id="+run.ID), http.StatusOK, "Start over")
 	dialog := h.get(fmt.Sprintf("do/run.retry?run=%s/%d", run.ID, run.Number))
-	h.expect(dialog, http.StatusOK, "Start over: order-1", "step charge, which had ended", "steps such as charge, ship could")
+	h.expect(dialog, http.StatusOK, "Start over: order-1", "step charge, which had ended", "the steps charge, ship would")
 	if strings.Contains(dialog.Text(), "refund") {
 		t.Errorf("the dialog names the refund: %s", dialog.Text())
 	}

@@ -61,3 +61,14 @@ func passUpdates(tx *core.Tx, r, next *rows.Run, d *runop.Decisions) error {
 	}
 	return nil
 }
+
+// keepOpenWaits lets the waits that the new run asks for again search from where they began; see execution.askAgain.
+func keepOpenWaits(tx *core.Tx, next *rows.Run, d *runop.Decisions) {
+	if d == nil {
+		return
+	}
+	for _, k := range d.OpenWaits {
+		next.Marks |= rows.MarkRetried
+		tx.Put(rows.PairKey(rows.KindKept, next.Number, k.Seq), rows.Pair(runop.KeptWait, k.Value))
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -28,6 +29,7 @@ type signalTo struct{ run, name string }
 
 // checkLostInputs adds a risk for the events and signals that the restarted waits and children had already received.
 func (c *cutCheck) checkLostInputs() error {
+	c.keepOpenWaits()
 	restarted := slices.DeleteFunc(c.open.open(), func(o *operation) bool { return !c.restarts(o) })
 	if len(restarted) == 0 {
 		return nil
@@ -45,6 +47,19 @@ func (c *cutCheck) checkLostInputs() error {
 			"so that signal must be sent again", s.run, s.name)
 	}
 	return nil
+}
+
+// keepOpenWaits lets a reset keep the position of each wait that was open at the reset point, and has received no event.
+func (c *cutCheck) keepOpenWaits() {
+	if c.op.Retry != nil || c.v.Feature < feature.ResetKeepsWaits {
+		return
+	}
+	for _, o := range c.open.open() {
+		if o.sort == sortWait && o.beganKept && !o.settled && o.position != 0 && jsonread.NumberOf(o.data, "after") == 0 {
+			c.carried[o.seq] = true
+			c.op.Decisions.OpenWaits = append(c.op.Decisions.OpenWaits, runop.KeptWork{Seq: o.seq, Value: uint64(o.position)})
+		}
+	}
 }
 
 // restarts reports whether an unfinished operation starts again from its beginning.

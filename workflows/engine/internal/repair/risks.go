@@ -183,8 +183,10 @@ func (c *cutCheck) addCall(seq uint64) {
 func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept bool) {
 	record := history.ReadRecord(data)
 	work := "step " + record.Name // Cleanup steps keep this description, because they are not in c.open.
+	isNamed := false              // The user has asked a retry to repeat this work.
 	if o := c.open.ops[record.Seq]; o != nil {
 		work = o.String()
+		isNamed = c.op.Retry != nil && c.names(c.r, o)
 	}
 	if kind != workflows.KindChildFailed && slices.Contains(c.op.Failures, uint64(at)) {
 		c.retried = append(c.retried, work)
@@ -196,7 +198,7 @@ func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept boo
 	case kept && done && kind != workflows.KindEvent:
 		c.finished = work
 	case kept:
-	case kind == workflows.KindStepResolved && jsonread.Member(data, "kept").Kind == 0 && !c.carried[record.Seq]:
+	case kind == workflows.KindStepResolved && jsonread.Member(data, "kept").Kind == 0 && !c.carried[record.Seq] && !isNamed:
 		c.risk(workflows.RiskDecided, c.r, "a person has completed the %s of run %s, and it would run again", work, c.r.ID)
 	case done && c.op.Retry != nil && !c.carried[record.Seq] && !slices.Contains(c.cleanup, record.Name):
 		c.risk(workflows.RiskUndone, c.r, "run %s would forget its finished %s, which may have undone earlier work", c.r.ID, work)

@@ -15,7 +15,7 @@ import (
 // It is encoded in ResetRun.decisions. The protobuf fields are:
 //
 //	1 always true | 2 dismissed | 3 canceling | 4 repeated reopened | 5 repeated dropped | 6 older |
-//	7 only compensations
+//	7 only compensations | 8 repeated open wait: 1 seq, 3 value
 type Decisions struct {
 	Dismissed, Canceling bool
 	Older                bool     // the person accepts that the id has had later runs
@@ -23,6 +23,9 @@ type Decisions struct {
 	Dropped              []string // ids of updates that the new run does not have
 	// OnlyCompensations says that a reset discards no call except compensations. It needs feature.UnfinishedStays.
 	OnlyCompensations bool
+	// OpenWaits has the waits for events that a reset asks for again. Each keeps the position in its field Value. It needs
+	// feature.ResetKeepsWaits.
+	OpenWaits []KeptWork
 }
 
 func (d *Decisions) encode() []byte {
@@ -35,6 +38,9 @@ func (d *Decisions) encode() []byte {
 	}
 	for _, id := range d.Dropped {
 		b = wire.AppendBytes(b, 5, id)
+	}
+	for _, k := range d.OpenWaits {
+		b = wire.AppendMessage(b, 8, wire.AppendUint(wire.AppendUint(nil, 1, k.Seq), 3, k.Value))
 	}
 	return wire.AppendBool(wire.AppendBool(b, 6, d.Older), 7, d.OnlyCompensations)
 }
@@ -52,6 +58,9 @@ func (d *Decisions) Check(r *rows.Run) error {
 func LevelOfReset(o Reset) uint32 {
 	if o.Decisions != nil && o.Decisions.OnlyCompensations {
 		return feature.UnfinishedStays
+	}
+	if o.Decisions != nil && len(o.Decisions.OpenWaits) > 0 {
+		return feature.ResetKeepsWaits
 	}
 	level := uint32(feature.First)
 	if o.Retry != nil {
@@ -84,12 +93,19 @@ func decodeDecisions(field *wire.Fields) *Decisions {
 			f.SetBool(&d.Older)
 		case f.Number == 7:
 			f.SetBool(&d.OnlyCompensations)
+		case f.Number == 8 && f.WantBytes():
+			k, err := decodeKept(f.Bytes, limits.MaxAncestors)
+			f.Fail(err)
+			d.OpenWaits = append(d.OpenWaits, k)
 		default:
 			f.Unknown()
 		}
 	}
 	if len(d.Reopened)+len(d.Dropped) > limits.MaxEvents {
 		f.Failf("decisions: has more updates than a run can have")
+	}
+	if len(d.OpenWaits) > limits.MaxOpen {
+		f.Failf("decisions: has more waits than a run can have")
 	}
 	field.Fail(f.Err())
 	return d

@@ -1,0 +1,151 @@
+package workflowstest_test
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine"
+	"github.com/edri-io/edri/workflows/internal/hooks"
+)
+
+// planReset returns the plan of a reset of the run "o", after a worker has replayed it.
+func (w *world) planReset(ask engine.Reset) engine.Plan {
+	h := hooks.Of(w.Cluster)
+	ask.Run = "o"
+	plan, err := h.Engine.PlanReset(w.Context(), h.Node.View, ask)
+	w.succeeds(err)
+	return plan
+}
+
+// wantStatus waits for the latest run with the id "o" to end with a status.
+func (w *world) wantStatus(want workflows.Status) {
+	w.Helper()
+	time.Sleep(time.Hour)
+	v := hooks.Of(w.Cluster).Node.View()
+	defer v.Close()
+	r, err := engine.RunOf(v, "o", 0)
+	w.succeeds(err)
+	if r.Status != want {
+		w.Fatalf("the run is %s, want %s", r.Status, want)
+	}
+}
+
+func TestAnAtMostOnceStepThatAPersonHasEndedMustBeNamed(t *testing.T) {
+	wire := workflows.NewStep("wire", func(ctx context.Context, _ int) (int, error) {
+		<-ctx.Done()
+		return 0, ctx.Err()
+	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 1}})
+	transfer := workflows.Define("transfer", 1, func(ctx workflows.Context, _ any) (int, error) { return wire.Do(ctx, 1) })
+	inWorld(t, func(w *world) {
+		w.start("transfer")
+		time.Sleep(time.Second)
+		w.succeeds(w.CompleteStep(w.Context(), "o", "wire", 0, workflows.NewError("error", "no answer", nil)))
+		w.wantStatus(workflows.Failed)
+		wantRefusal(w, w.refusalOfRetry(engine.Retry{Run: "o", Accept: workflows.AllRisks}), "--repeat 'o#1'")
+		wantRefusal(w, w.refusalOfRetry(engine.Retry{Run: "o", Step: "wire"}), "--step wire --repeat 'o#1'")
+		w.succeeds(w.refusalOfRetry(engine.Retry{Run: "o", Repeat: []string{"wire"}, Strict: true}))
+		wantRefusal(w, w.planReset(engine.Reset{Revision: 1}).Refusal, "edri workflow reset o --revision 1 --accept decided --repeat wire")
+		w.succeeds(w.planReset(engine.Reset{Revision: 1, Accept: workflows.RiskDecided, Repeat: []string{"wire"}, Strict: true}).Refusal)
+	}, transfer)
+}
+
+func TestARetryThatWouldPauseIsRefusedUntilAPersonAnswers(t *testing.T) {
+	var amount atomic.Int64
+	charge := workflows.NewStep("charge", func(_ context.Context, n int64) (int64, error) {
+		if n == 0 {
+			return 0, errors.New("the bank is down")
+		}
+		return n, nil
+	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 2}})
+	order := workflows.Define("order", 1, func(ctx workflows.Context, _ any) (int64, error) { return charge.Do(ctx, amount.Load()) })
+	inWorld(t, func(w *world) {
+		w.start("order")
+		w.wantStatus(workflows.Failed)
+		amount.Store(7) // as after a deploy
+		wantRefusal(w, w.Retry("o"), "edri workflow answer order --same-work charge; then run: edri workflow retry o")
+		w.succeeds(w.AnswerChanges(w.Context(), "order", 0, workflows.ChangeAnswer{Name: "charge", Work: workflows.SameWork}))
+		w.succeeds(w.Retry("o"))
+		w.wantStatus(workflows.Completed)
+	}, order)
+}
+
+func TestARetryOfACanceledRunRepeatsOnlyItsFailedRefund(t *testing.T) {
+	for name, options := range map[string]workflows.Start{"canceled": {}, "timed out": {Timeout: time.Minute}} {
+		t.Run(name, func(t *testing.T) {
+			var charges atomic.Int64
+			var keys []string
+			charge := workflows.NewStep("charge", func(context.Context, int) (int64, error) { return charges.Add(1), nil })
+			refund := workflows.NewStep("refund", func(ctx context.Context, _ int) (int, error) {
+				keys = append(keys, workflows.EffectID(ctx))
+				if len(keys) <= 2 {
+					return 0, errors.New("the bank is down")
+				}
+				return 0, nil
+			}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 2}})
+			order := workflows.Define("order", 1, func(ctx workflows.Context, _ any) (int, error) {
+				if _, err := charge.Do(ctx, 1); err != nil {
+					return 0, err
+				}
+				workflows.Compensate(ctx, func(ctx workflows.Context) error {
+					_, err := refund.Do(ctx, 1)
+					return err
+				})
+				return 0, workflows.Sleep(ctx, 24*time.Hour)
+			})
+			inWorld(t, func(w *world) {
+				options.ID, options.Type = "o", "order"
+				_, err := w.Start(options)
+				w.succeeds(err)
+				time.Sleep(time.Second)
+				if options.Timeout == 0 {
+					w.succeeds(w.Cancel("o", "the customer has called"))
+				}
+				time.Sleep(time.Hour)
+				w.succeeds(w.Retry("o"))
+				w.wantStatus(workflows.Canceled)
+				if charges.Load() != 1 || len(keys) != 3 || keys[2] != keys[0] {
+					w.Errorf("got %d charges and the refunds %v, want one charge and three refunds with one key", charges.Load(), keys)
+				}
+				wantRefusal(w, w.Retry("o"), "has not failed")
+			}, order)
+		})
+	}
+}
+
+func TestAResetKeepsThePositionOfAnOpenWait(t *testing.T) {
+	invoice := workflows.Define("invoice", 1, func(ctx workflows.Context, _ any) (int, error) {
+		return workflows.First(ctx, workflows.NextEvent(ctx, workflows.Match{Type: "paid"}))
+	})
+	inWorld(t, func(w *world) {
+		w.start("invoice")
+		time.Sleep(time.Second)
+		waiting := event.Revision(len(w.Stream(workflows.HistoryStream("o"))))
+		w.succeeds(w.Terminate("o", "by mistake"))
+		w.Append("payments", event.Event{ID: "1", Source: "/bank", Type: "paid"})
+		_, err := w.Reset("o", waiting)
+		w.succeeds(err)
+		w.wantStatus(workflows.Completed)
+	}, invoice)
+}
+
+func TestAnOpenAbandonedChildCountsWhileItIsBeingCanceled(t *testing.T) {
+	lingers := workflows.Define("lingers", 1, func(ctx workflows.Context, _ any) (int, error) {
+		workflows.Compensate(ctx, func(ctx workflows.Context) error { return workflows.Sleep(ctx, 24*time.Hour) })
+		return 0, workflows.Sleep(ctx, 24*time.Hour)
+	})
+	parent := workflows.Define("parent", 1, func(ctx workflows.Context, _ any) (int, error) {
+		return workflows.StartChildNamed[int](ctx, "lingers", nil, workflows.ChildOptions{ID: "c", OnClose: workflows.CloseAbandon}).Get(ctx)
+	})
+	inWorld(t, func(w *world) {
+		w.start("parent")
+		time.Sleep(time.Second)
+		w.succeeds(w.Cancel("c", "not wanted"))
+		time.Sleep(time.Second)
+		wantRefusal(w, w.planReset(engine.Reset{Revision: 1, Accept: workflows.RiskDecided}).Refusal, "run c still runs")
+	}, parent, lingers)
+}
