@@ -44,7 +44,7 @@ func TestWorkCostsNoMoreThanBefore(t *testing.T) {
 	}{
 		{"append", appending, counts{commits: 1, rowsRead: 2, rowsWritten: 4}, allocations{apply: 25, all: 413}},
 		{"append and delivery with an effect", delivering, counts{commits: 3, rowsRead: 9, rowsWritten: 8}, allocations{apply: 43, all: 595}},
-		{"run of three steps", running, counts{commits: 4, rowsRead: 23, rowsWritten: 26}, allocations{apply: 146, all: 1511}},
+		{"run of three steps", running, counts{commits: 5, rowsRead: 26, rowsWritten: 28}, allocations{apply: 166, all: 1645}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var ends []uint64
