@@ -102,8 +102,8 @@ func (o *outputRead) read(ctx context.Context, waits bool) error {
 		if before.Ended && before.Number == o.reader.Run().Number {
 			return o.give(o.reader.End())
 		}
-		if !waits {
-			return nil
+		if err := o.give(o.reader.CaughtUp(before.Number)); err != nil || !waits {
+			return err
 		}
 		if err := o.tail(ctx); err != nil {
 			return err

@@ -46,7 +46,7 @@ func (c *Cluster) Output(id string) (all []workflows.OutputPart, err error) {
 			all = append(all, workflows.OutputPart(part))
 		}
 	}
-	ended := reader.Run().Ended
+	before := reader.Run()
 	for _, e := range c.Stream(workflows.OutputStream(id)) {
 		parts, err := reader.Take(&e.Event)
 		if err != nil {
@@ -54,7 +54,8 @@ func (c *Cluster) Output(id string) (all []workflows.OutputPart, err error) {
 		}
 		add(parts)
 	}
-	if ended {
+	add(reader.CaughtUp(before.Number))
+	if before.Ended {
 		add(reader.End())
 	}
 	return all, nil

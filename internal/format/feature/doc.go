@@ -276,6 +276,10 @@ const (
 	// UnfinishedStays leaves a run's unfinished work with that run, unless a retry, or a reset that discards only
 	// compensations, replaces it. A child that is terminated before its first commit lists no open call.
 	UnfinishedStays = 8
+	// ResetKeepsWaits lets a wait for an event that is open at a reset search from the position at which it began.
+	ResetKeepsWaits = 8
 	// SharedRequestIDs marks a new call, so that it keeps its effect id if its handler moves to a linked cluster.
 	SharedRequestIDs = 8
+	// DiscardedOutput makes a retry that passes on step results mark the rest of the cut-off history as discarded.
+	DiscardedOutput = 8
 )

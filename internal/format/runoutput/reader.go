@@ -37,7 +37,7 @@ type Reader struct {
 	first uint64
 	start event.Revision
 
-	newest   uint64 // the highest run that has written
+	newest   uint64 // the highest run that has written, or that CaughtUp has named
 	calls    map[string]*call
 	order    []*call // the calls, oldest first
 	position string
@@ -47,7 +47,7 @@ type Reader struct {
 type call struct {
 	name, step string
 	run        uint64
-	revision   event.Revision // of its result, or else the end of the history at its first try
+	revision   event.Revision // of its result, once it is done
 	tries      map[string][]json.RawMessage
 	shown      string // a try
 	done       bool
@@ -103,10 +103,7 @@ func (r *Reader) Take(e *event.Event) (parts []Part, err error) {
 	if ok, err := r.accepts(d.Origin); !ok {
 		return nil, err
 	}
-	if d.Origin.Run > r.newest {
-		r.newest = d.Origin.Run
-		parts = r.withdraw(func(c *call) bool { return r.isUndone(c.revision, d.Origin.lastRevision()) })
-	}
+	parts = r.reach(d.Origin.Run, d.Origin.lastRevision())
 	part, err := r.callOf(&d).add(&d, e.Type == TypeDone)
 	if err != nil {
 		return nil, err
@@ -125,9 +122,23 @@ func (r *Reader) Take(e *event.Event) (parts []Part, err error) {
 	return nil, nil
 }
 
+// CaughtUp returns the parts that clear the output which the runs before a run have left outdated. Call it when you have
+// read all that was stored when you learned of that run.
+func (r *Reader) CaughtUp(run uint64) []Part { return r.reach(run, math.MaxInt64) }
+
 // End returns the last parts. Call it when Run has ended and the whole stream is read.
 func (r *Reader) End() []Part {
-	return r.withdraw(func(c *call) bool { return r.isUndone(c.revision, math.MaxInt64) || r.run.Completed && !c.done })
+	return append(r.CaughtUp(r.run.Number), r.withdraw(func(c *call) bool { return r.run.Completed && !c.done })...)
+}
+
+// reach moves on to a later run, whose history has reached the revision now. It withdraws the calls that a repair has
+// discarded, and the calls without a result, which the earlier runs can no longer finish.
+func (r *Reader) reach(run uint64, now event.Revision) []Part {
+	if run <= r.newest {
+		return nil
+	}
+	r.newest = run
+	return r.withdraw(func(c *call) bool { return !c.done || r.isUndone(c.revision, now) })
 }
 
 // accepts refuses the output of other uses of the id, and late output of a run that was replaced.
@@ -151,8 +162,8 @@ func (r *Reader) callOf(d *Data) *call {
 		r.calls[o.Call] = c
 		r.order = append(r.order, c)
 	}
-	if c.name == "" || c.run != o.Run {
-		*c = call{name: o.Call, step: d.Step, run: o.Run, revision: o.lastRevision(), tries: map[string][]json.RawMessage{}}
+	if c.run != o.Run {
+		*c = call{name: o.Call, step: d.Step, run: o.Run, tries: map[string][]json.RawMessage{}}
 	}
 	return c
 }

@@ -85,7 +85,9 @@ func TestAReaderShowsTheWinnerAndResumesAnywhere(t *testing.T) {
 		"a reset without output":     {reset, events{part(z, "c", 0), done(z, "c", 1)}, "Z=c0 Z+! Z="},
 		"a reset cuts only a result": {reset, events{part(y, "b", 0), done(Origin{5, "Y", z.History}, "b", 1)}, "Y=b0 Y+! Y="},
 		"a retry keeps late results": {retried, events{part(z, "c", 0), done(z, "c", 1)}, "Z=c0 Z+!"},
-		"a retry after another use":  {retriedLater, events{part(x, "a", 0), part(continued, "n", 0)}, "X=a0"},
+		"a retry after another use":  {retriedLater, events{part(x, "a", 0), done(x, "a", 1), part(continued, "n", 0)}, "X=a0 X+!"},
+		"a reset amid a call":        {reset, events{part(x, "a", 0), part(yAgain, "d", 0), done(yAgain, "d", 1)}, "X=a0 X= Y=d0 Y+!"},
+		"a silent retry that fails":  {retriedLater, events{part(x, "a", 0)}, "X=a0 X="},
 		"a reset": {reset, events{
 			part(x, "a", 0), done(x, "a", 1), part(y, "b", 0), done(y, "b", 1), part(z, "c", 0), part(yAgain, "d", 0), part(z, "c", 1), done(yAgain, "d", 1),
 		}, "X=a0 X+! Y=b0 Y+! Z=c0 Z= Y=d0 Y+!"},

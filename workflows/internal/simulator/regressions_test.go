@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -126,7 +127,7 @@ func TestARetryKeepsTheIDOfAStepThatWasCanceledInTheFirstSecond(t *testing.T) {
 	}
 }
 
-func TestAChildThatIsTerminatedBeforeItsFirstCommitIsListed(t *testing.T) {
+func TestAChildThatIsTerminatedDuringItsFirstStepIsListed(t *testing.T) {
 	t.Parallel()
 	for rules, want := range map[version]bool{rules5: false, rules7: true} {
 		g := newGenerator(0, time.Second)
@@ -139,8 +140,8 @@ func TestAChildThatIsTerminatedBeforeItsFirstCommitIsListed(t *testing.T) {
 		inWorld(t, s, func(w *world) {
 			w.do(act{verb: terminate, after: time.Second / 2})
 			w.pass(time.Minute)
-			if r := w.lastRun(w.program.find(child)[0]); !r.is(workflows.Terminated) || r.Advance != 0 || r.listed != want {
-				t.Errorf("rules %s: the child is %s after %d commits, and listed is %v", rules, r.Status, r.Advance, r.listed)
+			if r := w.lastRun(w.program.find(child)[0]); !r.is(workflows.Terminated) || r.listed != want {
+				t.Errorf("rules %s: the child is %s, and listed is %v", rules, r.Status, r.listed)
 			}
 		})
 	}
@@ -158,8 +159,8 @@ func TestAResetListsTheStepThatItInterrupts(t *testing.T) {
 			w.resetLater(order, workflows.KindStarted)
 			w.pass(5 * time.Minute)
 			old := w.runs[0]
-			if old.Next == 0 || old.listed != want || old.leaves(unfinished.CallInterrupted) != want {
-				t.Errorf("rules %s: the old run is %s, and listed is %v", rules, old.Status, old.listed)
+			if old.Next == 0 || old.listed != want || old.leaves(unfinished.CallOpen) != want {
+				t.Errorf("rules %s: the old run is %s, listed is %v, and it leaves %v", rules, old.Status, old.listed, old.details.Unfinished)
 			}
 		})
 	}
@@ -252,8 +253,22 @@ func TestAResetToAnEarlierFailureNamesTheAtMostOnceAttemptThatItDiscards(t *test
 		w.do(repeat)
 		w.pass(time.Second)
 		r := w.lastRun(w.program.parts[0])
-		w.must(w.resetTo(r, r.events(workflows.KindStepFailed)[0], 0))
-		w.do(repeat)
+		if err := w.resetTo(r, r.events(workflows.KindStepFailed)[0], 0); !strings.HasSuffix(fmt.Sprint(err), "--repeat wire1") {
+			t.Errorf("got %v, want a refusal that names the step", err)
+		}
+	})
+}
+
+func TestAResetToAnEarlierFailureListsTheSuccessThatItDiscards(t *testing.T) {
+	playScript(t, func(g *generator) []*part {
+		p := g.part(book)
+		p.fault = refused
+		return []*part{p}
+	}, func(w *world) {
+		w.unasked, w.rules = true, rules7
+		w.do(act{verb: endOutage, after: time.Minute})
+		w.do(act{verb: retry})
+		w.resetLater(order, workflows.KindStepFailed)
 	})
 }
 

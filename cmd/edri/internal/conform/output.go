@@ -106,6 +106,7 @@ func (p *play) tangleOutput(ctx context.Context) error {
 	for _, e := range []event.Event{
 		eventOf("conform.other", []byte("1")), part(earlierUse, "e", 0),
 		part(first, "a", 0), part(first, "b", 0), part(first, "a", 1), part(first, "b", 1), done(cutResult, "a", 2), part(first, "b", 2),
+		part(origin(p.first.Number, "1/4", start), "o", 0), // a call that began before the reset's revision, and has no result
 		part(cut, "c", 0), part(again, "d", 0), part(cut, "c", 1), part(laterUse, "l", 0), done(again, "d", 1), part(unfinished, "u", 0),
 	} {
 		ops = append(ops, client.AppendOp(workflows.OutputStream(p.id), event.ExpectAny, e))

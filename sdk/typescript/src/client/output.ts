@@ -69,14 +69,16 @@ export class OutputReader<T> {
     await this.#get({ ...encodeRun(run), ...(after && { number: after.split("/")[0] }) });
     this.#firstRun = Number(this.#run.original ?? this.#run.first ?? this.#run.number);
     this.#firstRevision = this.#ranges("history")[0]?.[0];
+    const known = Number(this.#run.number);
     yield* this.#readStream(false, this.options.signal);
     if (this.#catchingUp) throw new EdriError("compacted", `the output no longer has ${after}: read it again without after`);
+    yield* this.#reach(known);
     while (this.#run.status === "RUNNING" || this.#run.next) {
       if (!this.#run.next) yield* this.#tail();
       await this.#findLatestRun();
     }
     yield* this.#readStream(false, this.options.signal);
-    yield* this.#withdraw((call) => this.#isUndone(call.revision));
+    yield* this.#reach(Number(this.#run.number));
     if (this.#run.status === "COMPLETED") yield* this.#withdraw((call) => !call.done);
   }
 
@@ -122,10 +124,7 @@ export class OutputReader<T> {
     const { origin, step, index = 0, items = [] } = data;
     const run = Number(origin.run);
     const revision = origin.history.at(-1)[1];
-    if (run > this.#newestWriter) {
-      this.#newestWriter = run;
-      yield* this.#withdraw((call) => this.#isUndone(call.revision, revision));
-    }
+    yield* this.#reach(run, revision);
     let call = this.#calls.get(origin.call);
     if (call?.run !== run) {
       call = { run, revision, step, tries: new Map(), done: false };
@@ -149,6 +148,13 @@ export class OutputReader<T> {
     this.#position = position;
     if (this.#catchingUp) this.#catchingUp = position !== this.options.after;
     else yield { call: origin.call, step, items: replaces ? [...collected] : items, replaces, done: call.done, position };
+  }
+
+  /** Moves on to a later run. Withdraws the calls that a repair has discarded, and the calls without a result. */
+  *#reach(run: number, now = Infinity): Generator<OutputPart<T>> {
+    if (run <= this.#newestWriter) return;
+    this.#newestWriter = run;
+    yield* this.#withdraw((call) => !call.done || this.#isUndone(call.revision, now));
   }
 
   /** Reports whether a revision had been undone when the history reached the revision `now`. */

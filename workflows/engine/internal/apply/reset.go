@@ -2,7 +2,6 @@ package apply
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 
 	"github.com/edri-io/edri/core"
@@ -208,7 +207,7 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 		return err
 	}
 	if x.tx.Feature() >= feature.RunLineage {
-		d.Lineage = lineageAfterRepair(d.Lineage, r, next, o)
+		d.Lineage = lineageAfterRepair(x.tx, d.Lineage, r, next, o)
 		// The details are written a second time on purpose. Nodes compare a hash of their writes, so the order of
 		// writes must stay as it is in released feature levels.
 		x.tx.Put(rows.NumberKey(rows.KindDetails, next.Number), d.Append(nil))
@@ -223,6 +222,7 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 		rows.Deliver(x.tx, next, workflows.KindChildCompleted, rows.Clone(child))
 	}
 	keepSpawns(x.tx, next, o.Spawns)
+	keepOpenWaits(x.tx, next, o.Decisions)
 	if o.Retry == nil {
 		return nil
 	}
@@ -270,21 +270,4 @@ func cut(history []workflows.Range, to event.Revision) (kept []workflows.Range, 
 		events += uint64(h.To-h.From) + 1
 	}
 	return nil, 0, false
-}
-
-// lineageAfterRepair returns the Lineage for the new run that retries or resets r. A Lineage lists the discarded parts
-// of the history. The reset event must be the last event in the new run's history.
-func lineageAfterRepair(l rows.Lineage, r, next *rows.Run, o *runop.Reset) rows.Lineage {
-	l.Original = cmp.Or(l.Original, r.First)
-	kept := event.Revision(o.Revision)
-	// A retry cuts off the end of the history, but may pass step results from that part to the new run. Only cleanup
-	// steps are lost. In that case, do not mark the part as discarded.
-	isResult := func(e rows.Entry) bool { return string(e.Kind) == workflows.KindStepResolved }
-	if o.Retry != nil && slices.ContainsFunc(o.Retry.Entries, isResult) {
-		kept = r.History[len(r.History)-1].To
-	}
-	if last := next.History[len(next.History)-1].To - 1; kept < last {
-		l.Undone = append(slices.Clip(l.Undone), workflows.Range{From: kept + 1, To: last})
-	}
-	return l
 }

@@ -65,10 +65,12 @@ type operation struct {
 	canceled bool   // the child was canceled in the kept part of the history
 	givenUp  bool   // the child was canceled in the discarded part
 
-	succeeded bool
-	refused   bool           // a child that could not be started
-	cancelAt  event.Position // where the code first asked a child to end
-	run       uint64         // the number of the independent run that the operation started
+	beganKept    bool // the operation began in the part of the history that is kept
+	succeeded    bool
+	losesSuccess bool           // the kept part of the history ends with its failure, but it succeeded in the discarded part
+	refused      bool           // a child that could not be started
+	cancelAt     event.Position // where the code first asked a child to end
+	run          uint64         // the number of the independent run that the operation started
 }
 
 func (o *operation) String() string { return o.sort + " " + o.name }
@@ -185,6 +187,7 @@ func (w *openWork) addOpening(at *log.Record, kind string, data []byte) {
 	o := w.operation(openings[kind], data)
 	if o.position == 0 {
 		o.data, o.position, o.time = rows.Clone(data), at.Position, time.Unix(0, at.Stamp)
+		o.beganKept = at.Revision <= w.cut
 	}
 	o.closed, o.failed = false, false
 	if kind == workflows.KindStepStarted {
@@ -203,6 +206,7 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	}
 	o.running = false
 	o.succeeded = o.succeeded || kind == workflows.KindStepCompleted || kind == workflows.KindStepResolved && r.ErrorType == ""
+	o.losesSuccess = o.losesSuccess || o.closed && at.Revision > w.cut && (kind == workflows.KindStepCompleted || kind == workflows.KindChildCompleted)
 	o.refused = kind == workflows.KindChildFailed && slices.Contains(refusalsOfStart, r.ErrorType)
 	if o.sort == sortSpawn {
 		o.run = jsonread.NumberOf(data, "run")
@@ -220,6 +224,7 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	case kind == workflows.KindStepCompleted, kind == workflows.KindStepFailed:
 		var kept jsonwrite.Object
 		kept.Number("seq", o.seq).String("name", o.name).JSON("result", jsonread.Member(data, "result").Raw).JSON("error", jsonread.Member(data, "error").Raw)
+		kept.Number("revision", uint64(at.Revision)) // the step's output stays, although the retry cuts this event off
 		w.settle(o, at.Stamp, workflows.KindStepResolved, kept.JSON("kept", []byte("true")).Done())
 	case isFailure(kind, &r, data) && (o.givenUp || o.sort == sortRequest || kind == workflows.KindPermitRefused):
 		// The code will ask for this operation again.

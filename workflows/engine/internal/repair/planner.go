@@ -260,6 +260,11 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 		}
 		p.repeats("%s %s, which %s", work.sort, work.name, state)
 	}
+	for _, work := range open.sorted() {
+		if work.losesSuccess {
+			p.repeats("%s, which has succeeded after the failure that the reset keeps", work)
+		}
+	}
 	p.listUnderWay(open, r.Is(rows.FlagBusy) || r.Status != rows.StatusRunning && r.Status != rows.StatusCompleted)
 	if err := p.checkRisks(r, o, open, nil); err != nil {
 		return err

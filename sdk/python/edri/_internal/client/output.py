@@ -63,6 +63,7 @@ class _Reader:
         for follows in False, True, False:  # the stored events, the live events, and the events just before the end
             if follows and await self._has_ended():
                 continue
+            known = int(self._run["number"])
             parts = self._read_stream(first, follows)
             try:
                 async for part in parts:
@@ -73,8 +74,9 @@ class _Reader:
                 await parts.aclose()
             if missing := self._collector.skips_to:
                 raise Error("compacted", f"the output of run {first['id']} has no part {missing}: read it again without after")
-        for part in self._collector.withdraw_undone(_ranges(self._run, "undone")):
-            yield part
+            if not follows:
+                for part in self._collector.reach(known, _ranges(self._run, "undone")):
+                    yield part
         if self._run["status"] == "COMPLETED":
             for part in self._collector.withdraw_unfinished():
                 yield part

@@ -76,9 +76,7 @@ class Collector:
             return
         if _contains(undone, origin["history"][0][0]):  # from another use of the id
             return
-        if run > self._newest_run:
-            self._newest_run = run
-            yield from self.withdraw_undone([(low, high) for low, high in undone if high < origin["history"][-1][1]])
+        yield from self.reach(run, [(low, high) for low, high in undone if high < origin["history"][-1][1]])
         call = self._calls.get(name)
         if not call or call.run != run:
             call = self._calls[name] = _Call(run, origin["history"][-1][1], event.data.get("step", ""))
@@ -89,9 +87,11 @@ class Collector:
             elif self.skips_to == part.position:
                 self.skips_to = ""
 
-    def withdraw_undone(self, undone: Sequence[tuple[int, int]]) -> Iterator[OutputPart]:
-        """Withdraws the calls in the ranges of revisions that resets have discarded."""
-        return self._withdraw(lambda call: _contains(undone, call.revision))
+    def reach(self, run: int, undone: Sequence[tuple[int, int]]) -> Iterator[OutputPart]:
+        """Moves on to a later run. Withdraws the calls that a repair has discarded, and the calls without a result."""
+        if run > self._newest_run:
+            self._newest_run = run
+            yield from self._withdraw(lambda call: not call.done or _contains(undone, call.revision))
 
     def withdraw_unfinished(self) -> Iterator[OutputPart]:
         return self._withdraw(lambda call: not call.done)
