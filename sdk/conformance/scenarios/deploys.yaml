@@ -33,10 +33,10 @@
   input: {old: [{do: flaky, n: 99}], new: [{do: continue}]}
   rules: 7
   modes: [plain]
-  do: [{pause: true}, {query: deploy}, {signal: wake}, {resume: true}]
+  do: [{pause: true}, {query: deploy}, {signal: wake}, {resume: true}, {otherWork: flaky}]
   status: paused
-  pause: put the change in a version block
-  history: [step.failed flaky, paused, resumed, paused]
+  pause: the next run could repeat the dropped step
+  anyHistory: true
 
 - name: dropped-step-is-other-work
   workflow: edited

@@ -63,12 +63,12 @@ test("a call that nobody awaits", async () => {
   deepEqual(await unresolved("starter"), ["a child", "a step"]);
 });
 
-test("a termination in the cleanup keeps the calls that a failure has interrupted", async () => {
+test("a termination lists the calls that the code has cut off", async () => {
   const ways = ["fails", "gives up"];
   for (const id of ways) await client.start(asker, id, { id });
   await cluster.advance(10_000);
   for (const id of ways) await client.terminate(id);
-  deepEqual(await unresolved("asker"), ["fails"]);
+  deepEqual(await unresolved("asker"), ways);
 });
 
 test("compensations and expected errors", async () => {

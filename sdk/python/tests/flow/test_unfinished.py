@@ -97,7 +97,7 @@ class Unfinished(unittest.TestCase):
                 cluster.client.start(starter, how, id=how)
             self.assertEqual(self.unresolved(cluster), ["child", "step"])
 
-    def test_a_termination_in_the_cleanup_keeps_the_calls_that_a_failure_has_interrupted(self):
+    def test_a_termination_lists_the_calls_that_the_code_has_cut_off(self):
         ways = ["fails", "gives up"]
         with testing.Cluster(app) as cluster:
             for how in ways:
@@ -105,7 +105,7 @@ class Unfinished(unittest.TestCase):
             cluster.sleep(10)
             for how in ways:
                 cluster.client.terminate(how)
-            self.assertEqual(self.unresolved(cluster), ["fails"])
+            self.assertEqual(self.unresolved(cluster), ways)
 
     def test_compensations_and_expected_errors(self):
         with testing.Cluster(app) as cluster:
