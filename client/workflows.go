@@ -129,7 +129,7 @@ func (c *Client) RetryRunRepeating(ctx context.Context, run RunID, repeat []stri
 		return err
 	}
 	if r.Status != workflows.Running {
-		return event.Errorf(event.CodeRunEnded, "run %s/%d has ended: it is %s", r.ID, r.Number, r.Status)
+		return event.Errorf(event.CodeRunEnded, "run %s/%d has ended: %s", r.ID, r.Number, r.Status)
 	}
 	_, err = c.RetryFailedRunWith(ctx, r.RunID, RunRetry{Note: note, Repeat: repeat})
 	return err

@@ -39,26 +39,12 @@ func (d *Divergence) details() any {
 func (m *machine) ask(d *Divergence, calls []changes.Call) {
 	d.Input = InputAstray
 	d.question = &question{calls}
-	var same, other []string
-	mayBeSame := true
-	for _, c := range calls {
-		if c.Moved {
-			continue
-		}
-		mayBeSame = mayBeSame && c.Becomes != ""
-		other = append(other, c.Name)
-		if c.Becomes == c.Name {
-			same = append(same, c.Name)
-		} else {
-			same = append(same, c.Name+"="+c.Becomes)
-		}
-	}
+	same, other := changes.Choices(calls)
 	answer := func(flag string, names []string) shell.Command {
-		slices.Sort(names)
-		return shell.Edri("workflow answer", m.def.name).Flag(flag, slices.Compact(names)...)
+		return shell.Edri("workflow answer", m.def.name).Flag(flag, names...)
 	}
 	d.Remedy = fmt.Sprintf("if the new code does other work, run: %s", answer("other-work", other))
-	if mayBeSame {
+	if len(same) > 0 {
 		d.Remedy = fmt.Sprintf("if it is the same work, run: %s\n%s", answer("same-work", same), d.Remedy)
 	}
 }

@@ -73,7 +73,7 @@ func TestTheNextAttemptHasTheDetailsOfTheOneBefore(t *testing.T) {
 		"start to close": {hangs, workflows.StepOptions{StartToClose: 9 * time.Second}, lives, []string{"1:0 false", "2:3 true"},
 			"started code.called step.failed timer.fired step.completed completed"},
 		"retried by a person": {ends, workflows.StepOptions{Retry: workflows.Retry{Attempts: 1, Exhausted: workflows.Pause}},
-			func(w *world) { w.blockedBy("r"); _ = w.Retry("r") }, []string{"1:0 false", "1:3 true"},
+			func(w *world) { w.blockedBy("r"); _ = w.RetryFailed("r", []string{"s"}, nil) }, []string{"1:0 false", "1:3 true"},
 			"started step.started step.failed paused resumed retry.requested step.started step.completed completed"},
 		"another worker after the failure": {ends, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Hour}},
 			func(w *world) { time.Sleep(time.Minute); w.crash() }, []string{"1:0 false", "2:3 true"},

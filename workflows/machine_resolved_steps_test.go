@@ -199,7 +199,7 @@ func TestARetryForgetsAnErrorThatAPersonGave(t *testing.T) {
 		if r := w.wait("r"); r.Status != workflows.Failed {
 			t.Fatalf("the run is %s", r.Status)
 		}
-		if err := w.Retry("r"); err != nil {
+		if err := w.RetryFailed("r", []string{"charge"}, nil); err != nil {
 			t.Fatal(err)
 		}
 		if got := completed[string](w, "r"); got != "charged" || made.of("charge") != 2 {

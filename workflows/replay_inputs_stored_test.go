@@ -108,7 +108,7 @@ func TestARetryGivesTheIDOfASkippedItemToNoOther(t *testing.T) {
 			}
 		}
 		w.deploy(skips)
-		w.succeeds(w.Retry("r"))
+		w.succeeds(w.retryRepeating("r"))
 		w.staysPaused("r")
 	}, bank.program("pay:a pay:b! pay:c"))
 }

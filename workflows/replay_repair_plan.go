@@ -125,7 +125,7 @@ func (h *host) replayRepair(def *definition, run Run, r *changes.Repair, answere
 	if !m.halted() {
 		m.callLeft(now)
 	}
-	return m.halt, nil
+	return m.halt, m.askAtDivergence(history)
 }
 
 // repairedHistory yields the history that a run would have after a repair and after some answers.

@@ -55,7 +55,7 @@ func TestARunBelowACompensatedChildIsNotRetriedAlone(t *testing.T) {
 		s.fail(w)
 		first := <-letters
 		wantRefusal(w, w.Retry(first), "has compensated")
-		s.ends(w, w.Retry("o"), map[string]int{"mail": 2, "charge": 2, "refund": 1})
+		s.ends(w, w.retryRepeating("o"), map[string]int{"mail": 2, "charge": 2, "refund": 1})
 		wantRefusal(w, w.Retry(first), "not needed any more")
 	}, parentOf("trip"), trip, letter)
 }

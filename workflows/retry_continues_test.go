@@ -124,7 +124,7 @@ func TestARetryAsksAboutAnAtMostOnceStepOfAChild(t *testing.T) {
 	inWorld(t, func(w *world) {
 		s.fail(w)
 		wantRefusal(w, w.Retry("o"), "step wire runs at most once")
-		wantRefusal(w, w.RetryFailed("o", []string{"mail"}, nil), "(c#1)")
+		wantRefusal(w, w.RetryFailed("o", []string{"mail"}, nil), "--repeat 'c#1'")
 		if got := s.ends(w, w.RetryFailed("o", nil, map[string]string{"c#1": `"by phone"`}), map[string]int{"mail": 1, "wire": 1}); got != "by phone" {
 			t.Errorf("result %q", got)
 		}
@@ -159,7 +159,7 @@ func TestARetryLetsACanceledChildRefundAndChargesAnew(t *testing.T) {
 	s := newMendable()
 	inWorld(t, func(w *world) {
 		s.fail(w)
-		s.ends(w, w.Retry("o"), map[string]int{"mail": 1, "charge": 2, "refund": 1})
+		s.ends(w, w.retryRepeating("o"), map[string]int{"mail": 1, "charge": 2, "refund": 1})
 	}, s.beside("trip", workflows.ChildOptions{OnClose: workflows.CloseCancel}), s.trip(sleepADay))
 }
 
@@ -167,7 +167,7 @@ func TestARetryChargesAnewWhatAChildHasCompensated(t *testing.T) {
 	s := newMendable()
 	inWorld(t, func(w *world) {
 		s.fail(w)
-		s.ends(w, w.Retry("o"), map[string]int{"mail": 2, "charge": 2, "refund": 1})
+		s.ends(w, w.retryRepeating("o"), map[string]int{"mail": 2, "charge": 2, "refund": 1})
 	}, parentOf("trip"), s.trip(s.mail))
 }
 

@@ -49,7 +49,7 @@ func TestAChildWhoseParentFellBackIsRetriedOnlyByName(t *testing.T) {
 				s.mended.Store(true)
 				wantRefusal(w, w.Retry("c"), "has gone on after the failure")
 				w.wait("o")
-				wantRefusal(w, w.Retry("c"), "--repeat 'c'")
+				wantRefusal(w, w.Retry("c"), "--accept replaced")
 				s.ends(w, w.RetryFailed("c", []string{"c"}, nil), map[string]int{"mail": 1, "courier": 1})
 				completed[string](w, "c")
 			}, order, middle, letter)
@@ -69,7 +69,7 @@ func TestARetryGoesBackBeforeACleanupThatIsNamed(t *testing.T) {
 				_, _ = s.pay(ctx, "tidy", 0).Get(ctx)
 				return "", err
 			})}
-			refusal := "--repeat 'tidy'"
+			refusal := "--accept undone"
 			if name == "child" {
 				flows = []workflows.Defined{parentOf(name), flows[0]}
 				refusal = "child c did more work"
@@ -225,7 +225,7 @@ func TestARefusedRetryNamesAllThatItNeeds(t *testing.T) {
 	})
 	inWorld(t, func(w *world) {
 		s.fail(w)
-		wantRefusal(w, w.Retry("o"), "retry with --repeat 'tidy' --repeat 'o#1'")
+		wantRefusal(w, w.Retry("o"), "--accept undone --repeat 'o#1'")
 		s.ends(w, w.RetryFailed("o", []string{"tidy", "o#1"}, nil), map[string]int{"mail": 1, "wire": 1, "tidy": 1})
 	}, order)
 }

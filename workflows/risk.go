@@ -136,7 +136,7 @@ func (r Risks) Reasons(risks []Risk) (reasons []string) {
 	const most = 20
 	for kind := range r.Kinds() {
 		alike, _ := (^kind).Left(risks)
-		lines := groupReasons(alike)
+		lines := slices.DeleteFunc(groupReasons(alike), func(line string) bool { return slices.Contains(reasons, line) })
 		if more := len(lines) - most; more > 0 {
 			lines = append(lines[:most], fmt.Sprintf("and %d more of the risk %s, which --dry-run lists", more, kind))
 		}

@@ -17,7 +17,7 @@ func TestARefusalShowsThatAKindHasSeveralRisks(t *testing.T) {
 	for count, want := range map[int]string{
 		1: "a. If that is right, add --accept undone",
 		4: "a; b; c. If that is right, add --accept undone",
-		6: "a; b; c; canceled; there are more risks, which the command line lists with --dry-run. If that is right, add --accept undone,decided",
+		6: "a; b; c; d; canceled. If that is right, add --accept undone,decided",
 	} {
 		got := event.AsError(workflows.RiskRepeat.Check(risks[:count])).Message
 		if got != want {
@@ -34,5 +34,16 @@ func TestEqualReasonsAreGivenOnce(t *testing.T) {
 	}
 	if got, want := workflows.AllRisks.Reasons(risks), []string{"a", "b"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestReasonsGroupRisksThatDifferOnlyInTheirRun(t *testing.T) {
+	t.Parallel()
+	var risks []workflows.Risk
+	for _, id := range []string{"a", "b", "c"} {
+		risks = append(risks, workflows.Risk{Kind: workflows.RiskRepeat, Run: id, Why: "the child " + id + " would start over"})
+	}
+	if got := workflows.RiskRepeat.Reasons(risks); len(got) != 1 || got[0] != "the child a would start over (and likewise 2 other runs)" {
+		t.Errorf("got %q", got)
 	}
 }

@@ -240,7 +240,7 @@ func TestARetryStartsAChildOverThatHasCompensated(t *testing.T) {
 		w.start("main", "m", nil)
 		w.wait("m")
 		fixed = true
-		w.succeeds(w.RetryFailed("m", nil, nil))
+		w.succeeds(w.retryRepeating("m"))
 		completed[any](w, "m")
 		if want := []string{"charge", "refund", "charge"}; !slices.Equal(n.lines, want) {
 			w.Errorf("the book has %v, want %v", n.lines, want)

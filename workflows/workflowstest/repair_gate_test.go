@@ -47,7 +47,7 @@ func TestAnAtMostOnceStepThatAPersonHasEndedMustBeNamed(t *testing.T) {
 		w.succeeds(w.CompleteStep(w.Context(), "o", "wire", 0, workflows.NewError("error", "no answer", nil)))
 		w.wantStatus(workflows.Failed)
 		wantRefusal(w, w.refusalOfRetry(engine.Retry{Run: "o", Accept: workflows.AllRisks}), "--repeat 'o#1'")
-		wantRefusal(w, w.refusalOfRetry(engine.Retry{Run: "o", Step: "wire"}), "--step wire --repeat 'o#1'")
+		wantRefusal(w, w.refusalOfRetry(engine.Retry{Run: "o", Step: "wire"}), "--repeat 'o#1'")
 		w.succeeds(w.refusalOfRetry(engine.Retry{Run: "o", Repeat: []string{"wire"}, Strict: true}))
 		wantRefusal(w, w.planReset(engine.Reset{Revision: 1}).Refusal, "edri workflow reset o --revision 1 --accept decided --repeat wire")
 		w.succeeds(w.planReset(engine.Reset{Revision: 1, Accept: workflows.RiskDecided, Repeat: []string{"wire"}, Strict: true}).Refusal)

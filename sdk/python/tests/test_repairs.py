@@ -79,24 +79,23 @@ class Repairs(AppCase):
         run = await self.begin("edri.outcome_unknown", retry=edri.RetryPolicy(attempts=1, pause=True))
         await self.reaches("paused")
         for call in (self.aio.resume, self.aio.retry):
-            with self.assertRaisesRegex(edri.Error, "retry with repeat="):
+            with self.assertRaisesRegex(edri.Error, "--repeat"):
                 await call(run)
         self.assertEqual(await self.aio.retry(run, repeat=["pay"]), run)
         self.assertEqual(await self.finish(run), Receipt(2))
 
-    async def test_a_risk_refuses_a_strict_repair_and_is_else_a_warning(self):
+    async def test_a_risk_refuses_a_repair_until_it_is_accepted(self):
         run = await self.begin("declined", retry=edri.RetryPolicy(attempts=1))
         await self.reaches("failed")
         self.assertIn("at most once", (await self.aio.preview_retry(run)).risks["repeat"][0])
+        self.assertIn("--accept repeat", (await self.aio.preview_retry(run)).refusal)
         with self.fails("check_failed"):
-            await self.aio.retry(run, strict=True)
-        with self.assertLogs("edri", "WARNING") as logs:
-            again = await self.aio.retry(run)
-        self.assertIn("risk repeat", str(logs.output))
+            await self.aio.retry(run)
+        again = await self.aio.retry(run, accept=["repeat"], strict=True)
         await self.aio.terminate(again)
         with self.fails("check_failed"):
-            await self.aio.reset(again, step="pay", strict=True)
-        await self.finish(await self.aio.reset(again, step="pay", strict=True, accept=["decided"]))
+            await self.aio.reset(again, step="pay", repeat=["pay"])
+        await self.finish(await self.aio.reset(again, step="pay", repeat=["pay"], accept=["decided"], strict=True))
 
     async def test_a_backoff_can_be_ended(self):
         run = await self.begin("busy", retry=edri.RetryPolicy(initial=3600))

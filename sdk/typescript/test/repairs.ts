@@ -69,21 +69,21 @@ test("a step with an unknown outcome can be given its result", async (t) => {
 test("a paused step with an unknown outcome must be named", async (t) => {
   const { run, reaches } = await begin(t, "edri.outcome_unknown", { attempts: 1, pause: true });
   await reaches("paused");
-  await rejects(t.client.resume(run), /retry with repeat/);
-  await rejects(t.client.retry(run), /retry with repeat/);
+  await rejects(t.client.resume(run), /--repeat/);
+  await rejects(t.client.retry(run), /--repeat/);
   deepEqual(await t.client.retry(run, { repeat: ["pay"] }), run);
   deepEqual(await finish(t, run), 2);
 });
 
-test("a risk refuses a strict repair until it is accepted", async (t) => {
+test("a risk refuses a repair until it is accepted", async (t) => {
   const { run, reaches } = await begin(t, "declined", { attempts: 1 });
   await reaches("failed");
   match(String((await t.client.previewRetry(run)).risks.repeat), /at most once/);
-  await rejects(t.client.retry(run, { strict: true }), { code: "check_failed" });
+  await rejects(t.client.retry(run), { code: "check_failed" });
   const again = await t.client.retry(run, { strict: true, accept: ["repeat"] });
   await t.client.terminate(again);
-  await rejects(t.client.reset(again, { step: "pay", strict: true }), { code: "check_failed" });
-  await finish(t, await t.client.reset(again, { step: "pay", strict: true, accept: ["decided"] }));
+  await rejects(t.client.reset(again, { step: "pay", repeat: ["pay"] }), { code: "check_failed" });
+  await finish(t, await t.client.reset(again, { step: "pay", repeat: ["pay"], accept: ["decided"] }));
 });
 
 test("a backoff can be ended", async (t) => {
