@@ -341,7 +341,7 @@ func TestRetryFailedRunRunsOnlyTheFailedStepAgain(t *testing.T) {
 			return "", workflows.NewError("no truck", "", nil)
 		}
 		return "shipped", nil
-	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 1}})
+	}, workflows.StepOptions{Retry: workflows.Retry{NonRetryable: []string{"no truck"}}})
 	ctx, c := workerOf(t, workflows.Define("order", 1, func(ctx workflows.Context, _ string) (string, error) {
 		if _, err := take.Do(ctx, ""); err != nil {
 			return "", err

@@ -38,6 +38,11 @@ type runHead struct {
 // IsOpen reports whether the run has not ended.
 func (h *runHead) IsOpen() bool { return h.Status == workflows.Running }
 
+// UnfinishedGroups returns the run's unfinished work, by what a person must do about it.
+func (h *runHead) UnfinishedGroups() []workflows.UnfinishedGroup {
+	return workflows.GroupUnfinished(h.Unfinished)
+}
+
 // HasWorker reports whether a worker may answer for the run.
 func (h *runHead) HasWorker() bool { return h.Workers == nil || *h.Workers > 0 }
 

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -89,6 +90,24 @@ func RetryDiverged(ctx context.Context, c *client.Client, workflow string) (retr
 		}
 	}
 	return retried, refused, nil
+}
+
+// CommandWithoutSignal returns the command that continues a run which is paused because it cannot decode a signal. It
+// returns "" for any other run.
+func CommandWithoutSignal(ctx context.Context, c *client.Client, r client.Run) string {
+	if !r.Paused || r.Note != "invalid signal" {
+		return ""
+	}
+	t, err := ReadTimeline(ctx, c, r)
+	if err != nil || t.Pause == nil {
+		return ""
+	}
+	d := t.Pause.Diagnose(r)
+	if d.DropSignalsAfter == "" {
+		return ""
+	}
+	p, _ := d.offers[0].preview(ctx, c, r)
+	return cmp.Or(p.Command, d.offers[0].command)
 }
 
 // offer is a repair that a line of Diagnosis.Next recommends. The line ends with the command.

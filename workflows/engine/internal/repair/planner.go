@@ -165,6 +165,9 @@ func (p *planner) planRequest() error {
 	if last.Number != r.Number || strings.Contains(p.plan.run, "/") {
 		p.plan.run = r.Name()
 	}
+	if p.ask.reset != nil && r.Next != 0 && last.Number != r.Number {
+		return event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.Name())
+	}
 	if p.ask.reset != nil {
 		return p.planWholeReset(r)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -130,9 +131,28 @@ func writeRetryAdvice(out io.Writer, r client.Run, advice explain.RetryAdvice) {
 	switch {
 	case !advice.Possible && advice.Refusal != "":
 		fmt.Fprintf(out, "\nno retry  %s\n", explain.Printable(advice.Refusal))
-	case advice.Refusal != "":
+	case len(advice.Pauses) > 0:
 		fmt.Fprintf(out, "\nnext  %s\n", explain.Printable(advice.Refusal))
+	case advice.Refusal != "":
+		writeRetryFacts(out, advice.RepairPreview)
 	case advice.Possible:
 		fmt.Fprintf(out, "\nnext  run only the failed steps again: %s\n", cmp.Or(advice.Command, shell.Edri("workflow retry", r.ID).String()))
 	}
+}
+
+// writeRetryFacts writes what a person must check before a retry, and the command that accepts it.
+func writeRetryFacts(out io.Writer, p client.RepairPreview) {
+	fmt.Fprintln(out, "\nnext  check what has happened:")
+	for _, u := range p.Undecided {
+		fmt.Fprintf(out, "        %s\n", explain.Printable(u.Why))
+	}
+	for _, why := range workflows.AllRisks.Reasons(p.Risks) {
+		fmt.Fprintf(out, "        %s\n", explain.Printable(why))
+	}
+	if !slices.ContainsFunc(p.Undecided, func(u client.UndecidedWork) bool { return !u.RepeatOnly }) {
+		fmt.Fprintf(out, "      if that is right: %s\n", explain.Printable(p.Command))
+		return
+	}
+	fmt.Fprintf(out, "      if it had no effect: %s\n", explain.Printable(p.Command))
+	fmt.Fprintln(out, "      if it is done: give --result NAME=JSON instead of --repeat NAME")
 }

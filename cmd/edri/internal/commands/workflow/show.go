@@ -224,11 +224,16 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 	if r.Unread > 0 {
 		row("has not taken", event.FormatCount(r.Unread, "entry", "entries")+" (signals, updates, answers) that have come")
 	}
-	for _, u := range r.Unfinished {
-		if r.Status == workflows.Running {
-			row("if terminated", u.String())
-		} else {
-			row("unfinished", u.String())
+	for _, group := range workflows.GroupUnfinished(r.Unfinished) {
+		for _, u := range group.Work {
+			if r.Status == workflows.Running {
+				row("if terminated", u.String())
+			} else {
+				row("unfinished", u.String()+" ("+group.Name+")")
+			}
+		}
+		if r.Status != workflows.Running {
+			row("", group.Advice)
 		}
 	}
 	if len(r.Result) > 0 {

@@ -115,6 +115,9 @@ func tellObstacles(ctx context.Context, a *app.App, c *client.Client, run client
 		if now != "" && now != told {
 			fmt.Fprintf(a.Stderr, "still waiting: run %s %s; see '%s'\n", explain.RunName(r.RunID), now,
 				shell.Edri("workflow show", fmt.Sprintf("%s/%d", r.ID, r.Number)))
+			if command := explain.CommandWithoutSignal(ctx, c, r); command != "" {
+				fmt.Fprintln(a.Stderr, "to continue without that signal and the later ones:", explain.Printable(command))
+			}
 		}
 		told = now
 	}
