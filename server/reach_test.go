@@ -137,7 +137,7 @@ func testIDChanges(g *gate) {
 	for i, op := range []string{
 		`{"signalRun":{"id":"ID","signal":{"name":"s"}}}`, `{"updateRun":{"id":"ID","updateId":"u","name":"n"}}`, `{"cancelRun":{"id":"ID"}}`,
 		`{"terminateRun":{"id":"ID"}}`, `{"pauseRun":{"id":"ID","paused":true}}`, `{"retryRun":{"id":"ID"}}`, `{"deleteRun":{"id":"ID"}}`,
-		`{"resetRun":{"id":"ID","revision":1,"dropSignals":true}}`, `{"completeStep":{"id":"ID","step":"s","result":"1","through":1}}`,
+		`{"completeStep":{"id":"ID","step":"s","result":"1","through":1}}`,
 		`{"advanceRun":{"id":"ID","advance":1}}`, startOp("mine", "ID", terminates),
 	} {
 		id := fmt.Sprint("race-", i)

@@ -177,6 +177,6 @@ func TestWorkReplaysReadShowsAndControlRepairsARunWithAnotherTeamsChild(t *testi
 		g.wantSecrets("viewer", client.Query{Stream: stream}, want)
 	}
 	g.wantSecrets("parents", client.Query{Stream: "run/c"}, "")
-	must[client.RunID](t)(fixer.ResetRun(g.ctx, client.RunID{ID: "p"}, client.Reset{Revision: 1, Accept: workflows.AllRisks}))
+	must[client.RunID](t)(fixer.ResetRun(g.ctx, client.RunID{ID: "p"}, client.Reset{Revision: 1, Accept: workflows.AllRisks, Repeat: []string{"speak"}}))
 	must[string](t)(parent.Attach(g.admin, "p").Result(g.ctx)) // the worker writes its output again
 }

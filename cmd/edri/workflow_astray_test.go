@@ -93,7 +93,7 @@ func TestOnlyAPersonGivesAStepWithAnotherInputANewID(t *testing.T) {
 	r.says(exitOK, "workflow check -- payroll wire:ann", "warning: look at the failed run p/")
 
 	bank.deploy(r, "pay:ann pay:cy", losesAnswerFor("cy"))
-	r.says(exitOK, "workflow retry p")
+	r.says(exitOK, "workflow retry p --accept repeat")
 	r.awaits(exitOK, "workflow show p", "new idempotency key", "edri workflow retry p --accept repeat")
 	r.says(1, "workflow retry-all payroll", "--accept repeat")
 	r.says(4, "workflow retry p --strict", "new idempotency key")

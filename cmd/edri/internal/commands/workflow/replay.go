@@ -150,7 +150,7 @@ func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckRes
 		}
 		if checking.IsOfFailedRun(file) && !result.Astray {
 			if failed != "" {
-				differences.add("before a retry, look at the failed run "+explain.RunName(runs[file]), gist.Error(failed))
+				differences.add("look at the failed run "+explain.RunName(runs[file]), gist.Error(failed))
 			}
 			return nil
 		}
