@@ -166,3 +166,16 @@ func TestTheChildOfARunWhoseIDStartedAgainMayBeReplaced(t *testing.T) {
 	o.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
 	equal(t, "the risks after a new start", risks(), "replaced")
 }
+
+func TestAResetDoesNotKeepTheMarkerOfACleanup(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	o.begin(&edriv1.StartRun{Id: "r", Type: "order"})
+	o.mustStep("r", ownRecord(workflows.KindStepFailed, `{"seq":1,"name":"mail","asked":1,"error":{"type":"down"}}`),
+		ownRecord(workflows.KindVersionMarked, `{"change":"edri.cleanup","version":1}`), failRecord(`{"type":"down"}`))
+	plan := o.planReset("r", 3)
+	body, err := plan.Op()
+	m := new(edriv1.ResetRun)
+	equal(t, "the error", cmp.Or(err, proto.Unmarshal(body, m)), nil)
+	equal(t, "the last revision that is kept", m.Revision, 2)
+}

@@ -27,7 +27,6 @@ type ending struct {
 	canceled  map[uint64]bool         // children that the code has asked to end
 	names     map[uint64]string       // names of requests, children and queued steps, by sequence number
 	cuts      []event.Revision        // where a retry may continue: the event before each reaction to a failure
-	marks     []event.Revision        // the cuts before the marker replayrules.ChangeCleanup
 
 	last, input event.Revision // the last event that a replay reads, and the last input
 	work        event.Revision // the last event that a retry must keep
@@ -35,6 +34,9 @@ type ending struct {
 	highest     uint64         // the highest sequence number in the history so far
 	more        string         // the last new work that followed a failure
 	err         string         // the type of the run's error
+
+	// mark is the last marker replayrules.ChangeCleanup, and beforeMark is the event before it that a replay reads.
+	mark, beforeMark event.Revision
 
 	begun, compensated bool
 	// stopping is true if the run has begun to stop its branches since the last failure.
@@ -91,7 +93,7 @@ func (n *ending) add(revision event.Revision, e *event.Event) error {
 		workflows.KindAttributesSet, workflows.KindVersionMarked:
 		if kind == workflows.KindVersionMarked && jsonread.TextIn(e.Data, "change") == replayrules.ChangeCleanup {
 			n.stopping = true
-			n.marks = append(n.marks, n.last)
+			n.mark, n.beforeMark = revision, n.last
 		}
 		n.cuts = append(n.cuts, n.last)
 	case workflows.KindCalled, workflows.KindIDsRecorded:
@@ -124,8 +126,6 @@ func (n *ending) addReset(revision event.Revision, forgotten []uint64) {
 		n.forgotten[event.Revision(f)] = true
 	}
 	n.remove(func(f failedWork) bool { return n.forgotten[f.revision] })
-	// A marker that the reset has kept is no reaction to the failure.
-	n.cuts = slices.DeleteFunc(n.cuts, func(cut event.Revision) bool { return slices.Contains(n.marks, cut) })
 	n.follow(workflows.KindReset, func(f *failedWork) bool { return n.cutAfter(f.revision) != 0 })
 	n.input, n.work = revision, revision
 }

@@ -235,6 +235,10 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 	if err != nil {
 		return err
 	}
+	if n.mark != 0 && n.mark == revision {
+		// The marker belongs to the code's reaction to a failure. If the reset kept it, no retry could discard that failure.
+		revision = n.beforeMark
+	}
 	o, open, err := p.cut(r, revision, dropSignals, n.forgotten)
 	if err != nil {
 		return err
