@@ -174,6 +174,9 @@ func endOf(a *Advance) *End {
 func (r *live) reportHalt(a *Advance) {
 	f := r.m.halt
 	if f.reason == reasonDivergence && !f.keepsInputs {
+		// The code may differ at inputs that the replay has left for this call, as after a retry. If the history cannot be
+		// read, the pause only lacks its question.
+		_ = r.m.askAtDivergence(r.history())
 		a.Records, a.Effects = nil, managers.Effects{}
 	}
 	if f.reason == reasonPanic && r.def.options.PanicFails {
