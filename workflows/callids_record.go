@@ -13,7 +13,7 @@ import (
 // and a termination could not list that work.
 //
 // Most hashes travel with the input that has caused the step, which is committed before the step starts anyway. A run's
-// first steps have no such input, and neither have the first steps after a reset. Their hashes get a commit of their
+// first steps have no such input, and steps after a reset or a deploy may have none. Their hashes get a commit of their
 // own, but only when one of these steps has a slot. So a deploy may still change the steps of a backlog.
 
 // maxCallBytes limits the words about calls in one event. It leaves room for the counts of signals. The hashes of

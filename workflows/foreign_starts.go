@@ -10,7 +10,16 @@ func (r *live) beginStarts(a *Advance) bool {
 		return true
 	}
 	r.starting = r.foreign.Starts().Begin()
+	if r.starting == nil && r.postponesSteps() {
+		r.starting = r.foreign.Starts().Join() // these steps would fail if their records were withheld too
+	}
 	return r.starting != nil
+}
+
+// postponesSteps reports whether the record of a postponed step is not committed yet.
+func (r *live) postponesSteps() bool {
+	isPostponed := func(res *result) bool { return res != nil && res.postponed }
+	return slices.ContainsFunc(r.results, isPostponed) || slices.ContainsFunc(r.batch, func(p pending) bool { return isPostponed(p.result) })
 }
 
 // endStarts says that each recorded start now has its task, or that the run has left.

@@ -115,7 +115,7 @@ func (p *play) act(ctx context.Context, a action) (err error) {
 	case a.Cancel != "":
 		err = p.client.CancelRun(ctx, run, a.Cancel)
 	case a.Reset != "":
-		_, err = p.client.ResetRun(ctx, run, client.Reset{Step: a.Reset})
+		_, err = p.client.ResetRun(ctx, run, client.Reset{Step: a.Reset, Accept: workflows.RiskReplaced})
 	case a.SameWork != "":
 		err = p.answer(ctx, workflows.ChangeAnswer{Name: a.SameWork, Work: workflows.SameWork})
 	case a.OtherWork != "":
