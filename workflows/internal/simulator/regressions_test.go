@@ -44,6 +44,20 @@ func (w *world) resetLater(flow kind, eventKind string) {
 	w.log("reset %v: %v", r, w.resetTo(r, events[len(events)-1], 0))
 }
 
+func TestRareRepairsThatAcceptNoRisk(t *testing.T) {
+	t.Parallel()
+	for name, seed := range map[string]uint64{
+		"a reset meets a paused child that a person has canceled": 7606,
+		"a retry meets a canceled child that was reset":           14489,
+		"a reset keeps a cancel, and discards its refund":         15008,
+	} {
+		s := drawUnasked(seed)
+		if r := playMixed(t, s); len(r.breaches) > 0 {
+			t.Errorf("%s: %s", name, describe(s, r))
+		}
+	}
+}
+
 func TestASecondRetryRunsAStepThatHasLostItsWorkers(t *testing.T) {
 	playScript(t, func(g *generator) []*part { return []*part{g.failing(charge)} }, func(w *world) {
 		w.do(act{verb: retry, after: time.Minute})

@@ -38,7 +38,8 @@ func (p *planner) continueChild(parent *rows.Run, open *openWork, o *operation) 
 	}
 	k := runop.KeptWork{Mode: runop.KeptAsIs, OnClose: closePolicyOf(o)}
 	// undone is true if the child was canceled in connection with the failure, and so may have cleaned up.
-	undone := !o.canceled && (o.givenUp || o.failed || runop.CancelsOnClose(k.OnClose)) && child.Is(rows.FlagCanceling)
+	wasCanceled := child.Is(rows.FlagCanceling) || child.Status == rows.StatusCanceled // a reset keeps a cancel without the flag
+	undone := !o.canceled && (o.givenUp || o.failed || runop.CancelsOnClose(k.OnClose)) && wasCanceled
 	undone = undone || !o.canceled && (o.givenUp || o.failed) && child.Marked(rows.MarkOverdue) // its timeout has canceled it
 	closed := child.Status == rows.StatusTerminated && jsonread.TextIn(end.Failure, "message") == history.ParentEnded
 	// One outage can fail many children, but the parent ends at the first failure. Retry the other children with the

@@ -164,6 +164,9 @@ func (c *cutCheck) add(at event.Revision, e *event.Event) error {
 	}
 	if isCompensation(e) {
 		c.undoes[jsonread.NumberOf(e.Data, "seq")] = true
+		if c.op.Retry == nil && c.keptCancel && !kept && kind == workflows.KindStepCompleted {
+			c.risk(workflows.RiskUndone, c.r, "run %s would repeat its compensation %s, which has succeeded", c.r.ID, jsonread.TextIn(e.Data, "name"))
+		}
 	}
 	// A step that was still running has no event of its own. The history has only its id.
 	for call := range ids.CallsOf(e) {
@@ -323,7 +326,19 @@ func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	byPolicy := reason == history.ParentEnded || reason == history.ParentReset || cancel == nil && runop.CancelsOnClose(closePolicyOf(o))
+	isPending := false // A paused child has not recorded its cancel yet.
+	if cancel == nil && child.Is(rows.FlagCanceling) {
+		err = (&lostInputs{planner: p}).eachInput(child, func(kind string, data []byte) {
+			if !isPending && kind == workflows.KindCancelRequested && !isTimeout(&event.Event{Data: data}) {
+				isPending, reason = true, jsonread.TextIn(data, "reason")
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	byPolicy := reason == history.ParentEnded || reason == history.ParentReset
+	byPolicy = byPolicy || cancel == nil && !isPending && runop.CancelsOnClose(closePolicyOf(o))
 	byCode := o.cancelAt != 0 && (cancel == nil || o.cancelAt < cancel.Position)
 	if cancel != nil && !byPolicy && !byCode {
 		p.riskEnd(child, workflows.FactCanceled)
