@@ -183,18 +183,20 @@ var layers = map[string]string{
 	"server/internal/restorer": "STATE consensus/backup",
 
 	// The parts of the API. Only two packages of handlers use another one.
-	"api/internal/apierror":            "FORMATS PROTO",
-	"api/internal/filerelay":           "FORMATS PROTO",
-	"api/internal/saferules":           "FORMATS PROTO",
-	"api/internal/lists":               "FORMATS core",
-	"api/internal/auth":                "STATE PROTO access consensus internal/worker/host api/internal/apierror api/internal/runevents",
-	"api/internal/backend":             "API_NODE",
-	"api/internal/rpc":                 "API_NODE api/internal/backend",
-	"api/internal/reading":             "API_NODE api/internal/backend",
-	"api/internal/cloudevents":         "API_HANDLERS",
-	"api/internal/services/...":        "API_HANDLERS",
-	"api/internal/services/eventapi":   "API_HANDLERS api/internal/services/workflowapi",
-	"api/internal/services/inspectapi": "API_HANDLERS api/internal/story api/internal/services/...",
+	"api/internal/apierror":          "FORMATS PROTO",
+	"api/internal/filerelay":         "FORMATS PROTO",
+	"api/internal/saferules":         "FORMATS PROTO",
+	"api/internal/lists":             "FORMATS core",
+	"api/internal/auth":              "STATE PROTO access consensus internal/worker/host api/internal/apierror api/internal/runevents",
+	"api/internal/backend":           "API_NODE",
+	"api/internal/rpc":               "API_NODE api/internal/backend",
+	"api/internal/reading":           "API_NODE api/internal/backend",
+	"api/internal/cloudevents":       "API_HANDLERS",
+	"api/internal/services/...":      "API_HANDLERS",
+	"api/internal/services/eventapi": "API_HANDLERS api/internal/services/workflowapi",
+	// The effects of an acknowledgement pass the gate of repairs, as any commit does.
+	"api/internal/services/subscriptionapi": "API_HANDLERS api/internal/services/workflowapi",
+	"api/internal/services/inspectapi":      "API_HANDLERS api/internal/story api/internal/services/...",
 
 	// The parts of the gateway. None imports the gateway itself.
 	"gateway/internal/limits":     "FORMATS",
