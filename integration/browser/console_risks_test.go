@@ -49,7 +49,7 @@ func TestRetryAllAsksBeforeItChargesAgain(t *testing.T) {
 	tab.checkClean("risk-preview")
 	tab.confirm()
 	tab.visit("failures")
-	tab.awaitText("#repairs", "could run again with new idempotency keys")
+	tab.awaitText("#repairs", "would run again with new idempotency keys")
 	tab.checkClean("risk-skipped")
 	allEnd(uncharged, workflows.Completed, 6)
 	allEnd(refunded, workflows.Failed, 6)
