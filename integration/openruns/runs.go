@@ -58,7 +58,7 @@ var stories = []story{
 		rules5: `failed rejected ["a","b","a","b","undo"]`, rules7: `failed rejected ["a","b","undo b","undo a","a","b","undo b","undo a","undo"]`,
 	},
 	{
-		id: "reset-with-a-spawn", workflow: "neighbour", input: `"protected"`, before: acts(reset(client.Reset{Step: "echo"})),
+		id: "reset-with-a-spawn", workflow: "neighbour", input: `"protected"`, before: acts(reset(client.Reset{Step: "echo", Accept: workflows.RiskReplaced})),
 		rules5: `completed 1 []`, rules7: `completed 1 []`,
 	},
 	{
