@@ -58,6 +58,14 @@ func TestRareRepairsThatAcceptNoRisk(t *testing.T) {
 	}
 }
 
+func TestAStepStaysInDoubtAfterAResetThatKeepsItsFailure(t *testing.T) {
+	t.Parallel()
+	s := drawMixed(20616)
+	if r := playMixed(t, s); len(r.breaches) > 0 {
+		t.Error(describe(s, r))
+	}
+}
+
 func TestASecondRetryRunsAStepThatHasLostItsWorkers(t *testing.T) {
 	playScript(t, func(g *generator) []*part { return []*part{g.failing(charge)} }, func(w *world) {
 		w.do(act{verb: retry, after: time.Minute})

@@ -137,7 +137,8 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 		if jsonread.Member(data, "retry").Kind == 0 && kept {
 			for _, o := range w.ops {
 				if !o.failed { // The reset did not repeat an operation whose failure it kept.
-					o.position, o.unknown = 0, false
+					o.position = 0
+					o.unknown = o.unknown && o.closed // a step that has ended in doubt stays in doubt
 				}
 			}
 		}
