@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -139,7 +140,7 @@ func TestResetRunGoesOnFromAStep(t *testing.T) {
 	first := begin(t, ctx, c, "o-1", 1)
 	begin(t, ctx, c, "o-2", 1)
 	begin(t, ctx, c, "o-3", 1)
-	// Before the first step there is the start alone, and the signal comes again.
+	// Before the first step there are only the start and the stored ids, and the signal comes again.
 	for id, to := range map[string]client.Reset{
 		"o-1": {Step: "take", Reason: "again"}, "o-2": {Seq: 1}, "o-3": {Revision: 1},
 	} {
@@ -163,7 +164,7 @@ func TestResetRunGoesOnFromAStep(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if h := r.History; len(h) < 2 || h[0].From != 1 || h[0].To != 1 {
+		if h := r.History; len(h) < 2 || h[0].From != 1 || h[0].To != cmp.Or(to.Revision, 2) {
 			t.Errorf("%s: history %v", id, h)
 		}
 	}
