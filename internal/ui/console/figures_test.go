@@ -46,12 +46,12 @@ func TestADifferenceHasBothTexts(t *testing.T) {
 func TestAFilterSelectsAllSomeOrNoEventsOfAType(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string][2]bool{
-		`{}`:                               {true, true},
-		`{"exact":{"type":"a.b"}}`:         {true, true},
-		`{"suffix":{"type":".c"}}`:         {false, false},
-		`{"exact":{"source":"/x"}}`:        {true, false},
-		`{"not":{"prefix":{"type":"a."}}}`: {false, false},
-		`{"not":{"exact":{"type":"a.b","source":"/x"}}}`:                 {true, false},
+		`{}`:                                             {true, true},
+		`{"exact":{"type":"a.b"}}`:                       {true, true},
+		`{"suffix":{"type":".c"}}`:                       {false, false},
+		`{"exact":{"source":"/x"}}`:                      {true, false},
+		`{"not":{"prefix":{"type":"a."}}}`:               {false, false},
+		`{"not":{"exact":{"type":"a.b","source":"/x"}}}`: {true, false},
 		`{"any":[{"exact":{"type":"c"}},{"prefix":{"type":"a"}}]}`:       {true, true},
 		`{"all":[{"exact":{"source":"/x"}},{"exact":{"type":"other"}}]}`: {false, false},
 	} {

@@ -141,7 +141,9 @@ func openTunnel(ctx context.Context, a *app.App, e event.Event, f tunnelOpenFlag
 		err := printTunnel(a, t, f)
 		if err == nil {
 			// The answer may be that to another input. A slow input looks like an idle one, so the command must wait.
-			idle := time.AfterFunc(time.Second, func() { a.Note("waiting for input to compare with the tunnel's; to reconnect without input, add </dev/null") })
+			idle := time.AfterFunc(time.Second, func() {
+				a.Note("waiting for input to compare with the tunnel's; to reconnect without input, add </dev/null")
+			})
 			<-checked
 			idle.Stop()
 		}

@@ -71,7 +71,7 @@ func passesTheTestsOfNewProjects(t *testing.T, sdk harness.TypeScriptSDK) {
 		"cp -R examples/starter/python-shop examples/starter/typescript-shop .",
 		"(cd python-shop && python3 -m unittest) 2>&1 | grep -x OK",
 		`cd typescript-shop && mkdir node_modules && ln -s "$SDK" node_modules/edri && echo '{"type": "module"}' >package.json`,
-		`"$SDK/node_modules/.bin/tsc" --noCheck --module nodenext --outDir dist src/*.ts`,
+		`"$SDK/node_modules/.bin/tsc" --ignoreConfig --noCheck --module nodenext --outDir dist src/*.ts`,
 		"(cd dist && node --test --test-reporter=tap) | grep -x '# pass 2'",
 	})
 }
