@@ -149,3 +149,17 @@ func TestAnOpenAbandonedChildCountsWhileItIsBeingCanceled(t *testing.T) {
 		wantRefusal(w, w.planReset(engine.Reset{Revision: 1, Accept: workflows.RiskDecided}).Refusal, "run c still runs")
 	}, parent, lingers)
 }
+
+func TestAResetDoesNotSpawnTheWorkOfAFailedRunAgainUnasked(t *testing.T) {
+	fails := workflows.Define("fails", 1, func(workflows.Context, any) (int, error) { return 0, errors.New("declined") })
+	maker := workflows.Define("maker", 1, func(ctx workflows.Context, _ any) (int, error) {
+		_, err := fails.Spawn(ctx, nil, workflows.StartOptions{ID: "s"})
+		return 0, err
+	})
+	inWorld(t, func(w *world) {
+		w.start("maker")
+		w.wantStatus(workflows.Completed)
+		wantRefusal(w, w.planReset(engine.Reset{Revision: 1}).Refusal, "is listed as a failure")
+		w.succeeds(w.planReset(engine.Reset{Revision: 1, Accept: workflows.RiskReplaced}).Refusal)
+	}, maker, fails)
+}

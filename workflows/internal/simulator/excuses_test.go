@@ -63,9 +63,6 @@ func (w *world) excuseReset(r *run, to event.Revision, plan *engine.Plan) {
 			w.excuse("a reset's warning", []*part{c.work}, refundedTwice)
 		}
 	}
-	if strings.Contains(strings.Join(plan.Warnings, " "), "keeps its first result") {
-		w.excuse("a reset's warning", r.flow.walk(), undoneByChild, refundedTwice)
-	}
 }
 
 // excuseUnfinished excuses the unfinished work that a person can see, or has dismissed.

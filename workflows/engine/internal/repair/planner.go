@@ -216,7 +216,7 @@ func (p *planner) planWholeReset(r *rows.Run) (err error) {
 		return err
 	}
 	if r.Parent != 0 && r.Status == rows.StatusCompleted {
-		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("the parent of run %s keeps its first result, even if the new run fails or undoes that work", r.ID))
+		p.risk(workflows.RiskUndone, r, "the parent of run %s keeps its first result, even if the new run fails or undoes that work", r.ID)
 	}
 	switch err := p.checkStillWanted(r, r); {
 	case event.CodeOf(err) == event.CodeCheckFailed:

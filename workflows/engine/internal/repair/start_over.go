@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
@@ -147,9 +148,22 @@ func (p *planner) readSpawn(maker *rows.Run, o *operation, work *begunWork) erro
 	}
 	if r != nil {
 		p.checkNotOpen(r)
-		err = p.checkDecisions(r, false)
+		err = cmp.Or(p.checkDecisions(r, false), p.checkNotRepairable(r))
 	}
 	return cmp.Or(err, p.readChain(maker, last, work))
+}
+
+// checkNotRepairable adds a risk to a reset that spawns the work of a failed run again. A spawned run has no link to its
+// maker, so a later repair of it could not see that.
+func (p *planner) checkNotRepairable(r *rows.Run) error {
+	if p.ask.reset == nil || r.Status == rows.StatusRunning {
+		return nil
+	}
+	state, err := failures.FailureState(p.v, r)
+	if state != "" {
+		p.risk(workflows.RiskReplaced, r, "the spawned run %s is listed as a failure, and its repair would repeat the new run's work; dismiss it after the reset", r.ID)
+	}
+	return err
 }
 
 // readChain collects the steps of the run with the given number, and of its predecessors. The first argument is the run
