@@ -64,16 +64,19 @@ type RepairPause struct {
 	OtherWork []string `json:"other_work,omitempty"`
 }
 
-// Advice returns a sentence that says how to avoid the pause. It has no full stop, because it may end with a command.
+// Advice returns a sentence that says how to avoid the pause. It names each possible answer, and has no full stop.
 func (p RepairPause) Advice() string {
-	answer := shell.Edri("workflow answer", p.Workflow)
-	switch {
-	case len(p.SameWork) > 0:
-		return "If it is the same work, run: " + answer.Flag("same-work", p.SameWork...).String()
-	case len(p.OtherWork) > 0:
-		return "If the new code does other work, run: " + answer.Flag("other-work", p.OtherWork...).String()
+	var choices []string
+	if len(p.SameWork) > 0 {
+		choices = append(choices, "`"+shell.Edri("workflow answer", p.Workflow).Flag("same-work", p.SameWork...).String()+"` if it is the same work")
 	}
-	return "Deploy code that fits the history"
+	if len(p.OtherWork) > 0 {
+		choices = append(choices, "`"+shell.Edri("workflow answer", p.Workflow).Flag("other-work", p.OtherWork...).String()+"` if the new code does other work")
+	}
+	if len(choices) == 0 {
+		return "Deploy code that fits the history"
+	}
+	return "Run " + strings.Join(choices, ", or ")
 }
 
 // ParseRisks returns the kinds of risks with these names.

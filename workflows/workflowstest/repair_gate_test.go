@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	"github.com/edri-io/edri/workflows/internal/hooks"
@@ -67,7 +68,8 @@ func TestARetryThatWouldPauseIsRefusedUntilAPersonAnswers(t *testing.T) {
 		w.start("order")
 		w.wantStatus(workflows.Failed)
 		amount.Store(7) // as after a deploy
-		wantRefusal(w, w.Retry("o"), "edri workflow answer order --same-work charge; then run: edri workflow retry o")
+		wantRefusal(w, w.Retry("o"), "`edri workflow answer order --same-work charge` if it is the same work, or "+
+			"`edri workflow answer order --other-work charge` if the new code does other work. Then run: edri workflow retry o")
 		w.succeeds(w.AnswerChanges(w.Context(), "order", 0, workflows.ChangeAnswer{Name: "charge", Work: workflows.SameWork}))
 		w.succeeds(w.Retry("o"))
 		w.wantStatus(workflows.Completed)
@@ -162,4 +164,108 @@ func TestAResetDoesNotSpawnTheWorkOfAFailedRunAgainUnasked(t *testing.T) {
 		wantRefusal(w, w.planReset(engine.Reset{Revision: 1}).Refusal, "is listed as a failure")
 		w.succeeds(w.planReset(engine.Reset{Revision: 1, Accept: workflows.RiskReplaced}).Refusal)
 	}, maker, fails)
+}
+
+func TestAResetThatDropsSignalsIsRefusedIfTheRunHasGoneOn(t *testing.T) {
+	wire := workflows.NewStep("wire", func(context.Context, int) (int, error) { return 0, nil }, workflows.StepOptions{Retry: workflows.Retry{Attempts: 1}})
+	transfer := workflows.Define("transfer", 1, func(ctx workflows.Context, _ any) (int, error) {
+		if err := workflows.Sleep(ctx, time.Minute); err != nil {
+			return 0, err
+		}
+		return wire.Do(ctx, 1)
+	})
+	inWorld(t, func(w *world) {
+		w.start("transfer")
+		time.Sleep(time.Second)
+		plan := w.planReset(engine.Reset{Revision: 1, DropSignals: true})
+		op, err := plan.Op()
+		w.succeeds(err)
+		w.wantStatus(workflows.Completed)
+		err = hooks.Of(w.Cluster).Execute(w.Context(), ops.ResetRun, op)
+		if event.CodeOf(err) != event.CodeRevisionConflict {
+			w.Errorf("got %v, want revision_conflict, because the plan has not seen the wire", err)
+		}
+	}, transfer)
+}
+
+func TestAResetPastAnInvalidSignalAsksBeforeItDropsOthers(t *testing.T) {
+	add := workflows.NewSignal[int]("add")
+	sum := workflows.Define("sum", 1, func(ctx workflows.Context, _ any) (int, error) { return add.Receive(ctx) })
+	inWorld(t, func(w *world) {
+		w.start("sum")
+		w.succeeds(w.Signal("o", "add", "five"))
+		time.Sleep(time.Second)
+		w.succeeds(w.planReset(engine.Reset{Revision: 1, DropSignals: true}).Refusal)
+		w.succeeds(w.Signal("o", "add", 5))
+		wantRefusal(w, w.planReset(engine.Reset{Revision: 1, DropSignals: true}).Refusal, "would lose 2 signals (add)")
+		w.succeeds(w.planReset(engine.Reset{Revision: 1, DropSignals: true, Accept: workflows.RiskDecided}).Refusal)
+	}, sum)
+}
+
+func TestAcceptingRepeatsDoesNotStartARunOverForADeploy(t *testing.T) {
+	var deployed atomic.Bool
+	step := func(name string, err error) workflows.Step[int, int] {
+		return workflows.NewStep(name, func(context.Context, int) (int, error) { return 0, err }, workflows.StepOptions{Retry: workflows.Retry{Attempts: 2}})
+	}
+	check, charge, ship, notify := step("check", nil), step("charge", nil), step("ship", errors.New("no van")), step("notify", nil)
+	order := workflows.Define("order", 1, func(ctx workflows.Context, _ any) (int, error) {
+		if deployed.Load() {
+			_, _ = check.Do(ctx, 1)
+		}
+		_, _ = charge.Do(ctx, 1)
+		_, err := ship.Do(ctx, 1)
+		if err != nil {
+			_, _ = notify.Do(ctx, 1)
+		}
+		return 0, err
+	})
+	inWorld(t, func(w *world) {
+		w.start("order")
+		w.wantStatus(workflows.Failed)
+		deployed.Store(true)
+		wantRefusal(w, w.refusalOfRetry(engine.Retry{Run: "o", Accept: workflows.RiskRepeat}), "would be paused")
+	}, order)
+}
+
+func TestOneRetryRepairsChildrenThatOneOutageHasFailedWithDifferentErrors(t *testing.T) {
+	var isUp atomic.Bool
+	pay := workflows.NewStep("pay", func(_ context.Context, errorType string) (int, error) {
+		if isUp.Load() {
+			return 1, nil
+		}
+		return 0, workflows.NewError(errorType, "the bank is down", nil)
+	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 2}})
+	approved := workflows.NewSignal[int]("approved")
+	payment := workflows.Define("payment", 1, func(ctx workflows.Context, how string) (int, error) {
+		if how == "late" {
+			_ = workflows.Sleep(ctx, time.Minute)
+		}
+		paid, failure := pay.Do(ctx, how)
+		if how == "canceled" { // The cancel comes before this child has passed its failure on.
+			if _, err := approved.Receive(ctx); err != nil {
+				return 0, err
+			}
+		}
+		return paid, failure
+	})
+	order := workflows.Define("order", 1, func(ctx workflows.Context, _ any) (int, error) {
+		canceled := workflows.StartChildNamed[int](ctx, "payment", "canceled", workflows.ChildOptions{ID: "c"})
+		late := workflows.StartChildNamed[int](ctx, "payment", "late", workflows.ChildOptions{OnClose: workflows.CloseAbandon})
+		_ = workflows.Sleep(ctx, 20*time.Second)
+		if _, err := workflows.StartChildNamed[int](ctx, "payment", "first", workflows.ChildOptions{}).Get(ctx); err != nil {
+			return 0, err
+		}
+		if _, err := late.Get(ctx); err != nil {
+			return 0, err
+		}
+		return canceled.Get(ctx)
+	})
+	inWorld(t, func(w *world) {
+		w.start("order")
+		w.wantStatus(workflows.Failed)
+		isUp.Store(true)
+		w.succeeds(w.Retry("o"))
+		w.succeeds(w.Signal("c", "approved", 1))
+		w.wantStatus(workflows.Completed)
+	}, order, payment)
 }

@@ -294,7 +294,7 @@ func (s ruleScene) commandNeverMixesTwoAnswers() {
 // A node that is cut off cannot know the latest writes. The check stops the other two nodes while it reads.
 func (s ruleScene) readIsLinearizable() {
 	harness.Must(s, s.nodes.WaitReady(s.ctx))
-	s.succeeds("read", "50")
+	harness.WaitUntil(s.T, s.ctx, func() bool { return s.call("read", "50") == nil }) // An earlier check may have caused an election.
 	for _, other := range s.nodes.Nodes()[1:] {
 		harness.Must(s, other.Pause())
 		defer func() { harness.Must(s, other.Resume()) }()

@@ -37,6 +37,15 @@ type Replayed struct {
 	Calls []Call `json:"calls,omitempty"`
 }
 
+// Encode returns the input of the query for a replay.
+func (r *Repair) Encode() ([]byte, error) { return json.Marshal(r) }
+
+// Decode reads a worker's reply to that query.
+func (r *Replayed) Decode(reply []byte) error { return json.Unmarshal(reply, r) }
+
+// MarshalAnswers returns answers as they appear in the input of a query.
+func MarshalAnswers(answers []Answer) ([]byte, error) { return json.Marshal(answers) }
+
 // Choices returns the values of --same-work and of --other-work that answer for all calls. The first list is empty
 // unless every call can be the same work.
 func Choices(calls []Call) (same, other []string) {

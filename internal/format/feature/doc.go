@@ -278,6 +278,9 @@ const (
 	UnfinishedStays = 8
 	// ResetKeepsWaits lets a wait for an event that is open at a reset search from the position at which it began.
 	ResetKeepsWaits = 8
+	// EveryPlanIsCurrent refuses a reset that drops signals if the run has gone on since the reset was planned, like any
+	// other reset.
+	EveryPlanIsCurrent = 8
 	// SharedRequestIDs marks a new call, so that it keeps its effect id if its handler moves to a linked cluster.
 	SharedRequestIDs = 8
 	// DiscardedOutput makes a retry that passes on step results mark the rest of the cut-off history as discarded.

@@ -152,7 +152,7 @@ func askReset(v *visit, a url.Values) (dialog, error) {
 	if err != nil {
 		return dialog{}, err
 	}
-	preview, err := v.client.PreviewReset(v.ctx, run, client.Reset{Revision: event.Revision(revision), DropSignals: true})
+	preview, err := v.client.PreviewReset(v.ctx, run, client.Reset{Revision: event.Revision(revision), DropSignals: a.Get("without-signals") != ""})
 	d := dialog{
 		Title: "Reset " + run.ID + " to event " + a.Get("revision"), Harmful: true,
 		Text: "A new run keeps the history up to this event, and does everything after it again. " +

@@ -65,13 +65,14 @@ func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
 	if err := o.Decisions.Check(r); err != nil {
 		return nil, err
 	}
-	if !o.Drop {
-		if end := uint64(r.History[len(r.History)-1].To); end != o.Through {
-			return nil, &event.Error{
-				Code: event.CodeRevisionConflict, Message: "the run has gone on since its signals were collected",
-				Stream: workflows.HistoryStream(string(r.ID)), Expected: event.Expected(o.Through), Actual: event.Revision(end),
-			}
+	mustBeCurrent := !o.Drop || o.Through != 0 && x.tx.Feature() >= feature.EveryPlanIsCurrent
+	if end := uint64(r.History[len(r.History)-1].To); mustBeCurrent && end != o.Through {
+		return nil, &event.Error{
+			Code: event.CodeRevisionConflict, Message: "the run has gone on since its signals were collected",
+			Stream: workflows.HistoryStream(string(r.ID)), Expected: event.Expected(o.Through), Actual: event.Revision(end),
 		}
+	}
+	if !o.Drop {
 		if o.Signals, err = appendInboxSignals(x.tx, r, o.Signals); err != nil {
 			return nil, err
 		}

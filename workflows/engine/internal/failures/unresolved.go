@@ -184,6 +184,9 @@ type PauseEvent struct {
 	Risk   string // a risk that a person can accept; see workflows.Divergence
 }
 
+// BySignal reports whether the run's code could not decode a signal.
+func (p PauseEvent) BySignal() bool { return p.reason == "invalid signal" }
+
 // LastPause reads from the history why a failure has paused a run. It returns no error if the history is unreadable: a
 // damaged journal has its own alarm, and must not stop the leader here.
 func LastPause(v *core.View, r *rows.Run) PauseEvent {

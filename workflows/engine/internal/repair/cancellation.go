@@ -78,5 +78,18 @@ func (c *cancellation) takeBack(open *openWork) {
 	}
 }
 
+// failuresAroundCancel returns the failures that a retry discards together with the cancel. These are the failures after
+// the cancel, and those before it to which the code had not reacted yet. Each of them would fail the new run at once.
+func (n *ending) failuresAroundCancel() (list []failedWork) {
+	for i, f := range n.failures {
+		reaction := n.cutAfter(f.revision)
+		unseen := i >= n.quiet && f.kind != workflows.KindWorkerLost && (reaction == 0 || reaction >= n.cancel.before)
+		if f.revision > n.cancel.before || unseen {
+			list = append(list, f)
+		}
+	}
+	return list
+}
+
 // isTimeout reports whether a cancel request comes from the run's timeout, and so is nobody's decision.
 func isTimeout(cancel *event.Event) bool { return jsonread.Member(cancel.Data, "timed_out").Kind != 0 }

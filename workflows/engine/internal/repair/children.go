@@ -3,7 +3,6 @@ package repair
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
@@ -42,9 +41,16 @@ func (p *planner) continueChild(parent *rows.Run, open *openWork, o *operation) 
 	undone := !o.canceled && (o.givenUp || o.failed || runop.CancelsOnClose(k.OnClose)) && wasCanceled
 	undone = undone || !o.canceled && (o.givenUp || o.failed) && child.Marked(rows.MarkOverdue) // its timeout has canceled it
 	closed := child.Status == rows.StatusTerminated && jsonread.TextIn(end.Failure, "message") == history.ParentEnded
-	// One outage can fail many children, but the parent ends at the first failure. Retry the other children with the
-	// same type of error too, or each would fail the parent again.
-	retried := o.failed || child.Status == rows.StatusFailed && !o.canceled && p.ask.Step == "" && open.forgets(jsonread.TextIn(end.Failure, "type"))
+	// One outage can fail many children, with any error, but the parent ends at the first failure. Retry the others too,
+	// or each would fail the parent again. A child that has compensated can only start over, so it needs the same error.
+	retried := o.failed
+	if !retried && child.Status == rows.StatusFailed && !o.canceled && p.ask.Step == "" {
+		n, err := p.ending(child, 0)
+		if err != nil {
+			return k, err
+		}
+		retried = !n.compensated && n.quiet < len(n.failures) || open.forgets(jsonread.TextIn(end.Failure, "type"))
+	}
 	switch {
 	case child.Status == rows.StatusRunning && !undone:
 		k.Child = child.First
@@ -81,7 +87,7 @@ func (p *planner) retryChild(parent *rows.Run, open *openWork, o *operation, chi
 	cut := n.last
 	if n.uncanceled {
 		cut = n.cancel.before
-		causes = slices.DeleteFunc(slices.Clone(n.failures), func(f failedWork) bool { return f.revision <= cut })
+		causes = n.failuresAroundCancel()
 	} else if child.Status == rows.StatusFailed {
 		if causes, cut, err = p.chooseOrCutCleanup(child, n, ""); err != nil {
 			return k, err

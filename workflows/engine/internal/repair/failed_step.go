@@ -9,7 +9,6 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // FailedAt returns the name of the step, request or child whose failure has ended a run, and whether the run has then
@@ -40,17 +39,17 @@ func (p *planner) causeOfEnd(r *rows.Run) (*ending, *failedWork, error) {
 	if err != nil {
 		return n, nil, err
 	}
-	left, err := rows.ParseUnfinished(p.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, r.Number)))
-	var failedCompensations uint64
-	for _, u := range left.Only(unfinished.CompensationFailed) {
-		failedCompensations += u.Count
+	failed, err := failedCompensations(p.v, r)
+	var toSkip uint64
+	for _, u := range failed {
+		toSkip += u.Count
 	}
 	message := jsonread.TextIn(end.Failure, "message")
 	for i, f := range slices.Backward(n.failures) {
 		switch {
 		case f.wasCanceled() || f.name == "":
-		case failedCompensations > 0:
-			failedCompensations--
+		case toSkip > 0:
+			toSkip--
 		case i >= n.quiet || f.message != "" && strings.Contains(message, f.message):
 			return n, &f, err
 		}

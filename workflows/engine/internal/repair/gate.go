@@ -77,7 +77,7 @@ func (plan *Plan) judge(ask, needed request) {
 	facts = append(atMost(facts), kinds.Reasons(plan.Unaccepted)...)
 	switch {
 	case len(plan.Pauses) > 0:
-		plan.refuse(append(plan.pauseFacts(), facts...), plan.Pauses[0].Advice()+"; then run")
+		plan.refuse(append(plan.pauseFacts(), facts...), plan.Pauses[0].Advice()+". Then run")
 	case len(facts) == 0 && plan.Unchecked && ask.Strict:
 		plan.refuse([]string{"no worker has replayed run " + plan.run + ", and the repair is strict"}, "Connect an up-to-date worker, then run")
 	case len(facts) == 0:

@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -49,6 +50,26 @@ func (c *cutCheck) checkLostInputs() error {
 	return nil
 }
 
+// checkDroppedSignals adds a risk if a reset is meant to get a run past one invalid signal, but would drop other signals
+// with it.
+func (p *planner) checkDroppedSignals(r *rows.Run) error {
+	if !p.ask.reset.DropSignals || r.Status != rows.StatusRunning || !r.Is(rows.FlagBlocked) || !failures.LastPause(p.v, r).BySignal() {
+		return nil
+	}
+	var names []string
+	err := p.eachInput(r, p.ask.reset.Revision, func(kind string, data []byte) {
+		if kind == workflows.KindSignal {
+			names = append(names, jsonread.TextIn(data, "name"))
+		}
+	})
+	if count := len(names); count > 1 {
+		slices.Sort(names)
+		p.risk(workflows.RiskDecided, r, "run %s would lose %d signals (%s), and not only the invalid one, so the others must be sent again",
+			r.ID, count, strings.Join(atMost(slices.Compact(names)), ", "))
+	}
+	return err
+}
+
 // keepOpenWaits lets a reset keep the position of each wait that was open at the reset point, and has received no event.
 func (c *cutCheck) keepOpenWaits() {
 	if c.op.Retry != nil || c.v.Feature < feature.ResetKeepsWaits {
@@ -86,7 +107,7 @@ func (l *lostInputs) read(r *rows.Run, restarted []*operation, isChild bool) err
 		}
 	}
 	received := map[uint64]bool{}
-	err := l.eachInput(r, func(kind string, data []byte) {
+	err := l.eachInput(r, 0, func(kind string, data []byte) {
 		switch {
 		case kind == workflows.KindSignal && isChild:
 			l.received = append(l.received, signalTo{string(r.ID), jsonread.TextIn(data, "name")})
@@ -140,12 +161,15 @@ func (l *lostInputs) readWholeRun(child *rows.Run) (*rows.Run, error) {
 	return rows.IfKnown(rows.ViewRun(l.v, all.continues))
 }
 
-// eachInput calls f with the events of a run's history, and then with the inputs that are not in the history yet.
-func (l *lostInputs) eachInput(r *rows.Run, f func(kind string, data []byte)) error {
-	err := history.EachEvent(l.v, r, func(_ event.Revision, e *event.Event) error {
-		if kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); kind == workflows.KindUnhandled {
+// eachInput calls f with the events of a run's history after a revision, and then with the inputs that are not in the
+// history yet.
+func (p *planner) eachInput(r *rows.Run, after event.Revision, f func(kind string, data []byte)) error {
+	err := history.EachEvent(p.v, r, func(at event.Revision, e *event.Event) error {
+		switch kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); {
+		case at <= after:
+		case kind == workflows.KindUnhandled:
 			f(jsonread.TextIn(e.Data, "kind"), jsonread.Member(e.Data, "data").Raw)
-		} else {
+		default:
 			f(kind, e.Data)
 		}
 		return nil
@@ -154,7 +178,7 @@ func (l *lostInputs) eachInput(r *rows.Run, f func(kind string, data []byte)) er
 		return err
 	}
 	_, hi := rows.PairsOf(rows.KindEntry, r.Number)
-	pending := l.v.Scan(rows.Table, rows.PairKey(rows.KindEntry, r.Number, r.Read+1), hi, false)
+	pending := p.v.Scan(rows.Table, rows.PairKey(rows.KindEntry, r.Number, r.Read+1), hi, false)
 	defer pending.Close()
 	for pending.Next() {
 		e, err := rows.ParseEntry(pending.Value())

@@ -165,7 +165,7 @@ func (p *planner) planRequest() error {
 	if last.Number != r.Number || strings.Contains(p.plan.run, "/") {
 		p.plan.run = r.Name()
 	}
-	if p.ask.reset != nil && r.Next != 0 && last.Number != r.Number {
+	if p.ask.reset != nil && last.Number != r.Number {
 		return event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.Name())
 	}
 	if p.ask.reset != nil {
@@ -213,6 +213,9 @@ func (p *planner) planWholeReset(r *rows.Run) (err error) {
 		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("run %s stays canceled, because a run that has timed out waits for it; it may end before it repeats any work", r.ID))
 	}
 	if err := p.planReset(r, p.ask.reset.Revision, p.ask.reset.DropSignals); err != nil {
+		return err
+	}
+	if err := p.checkDroppedSignals(r); err != nil {
 		return err
 	}
 	if r.Parent != 0 && r.Status == rows.StatusCompleted {

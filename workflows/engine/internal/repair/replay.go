@@ -2,7 +2,6 @@ package repair
 
 import (
 	"context"
-	"encoding/json"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/changes"
@@ -54,12 +53,12 @@ func answersOf(v *core.View, r *rows.Run) ([]changes.Answer, error) {
 
 // ask lets a worker do the replay. The result is the zero value if no worker has done it.
 func (r *replay) ask(ctx context.Context, query Query) (result changes.Replayed) {
-	input, err := json.Marshal(r.repair)
+	input, err := r.repair.Encode()
 	if err != nil || ctx.Err() != nil {
 		return result
 	}
 	answer, refusal, err := query(ctx, r.id, r.number, replayrules.RepairQuery, input)
-	if err != nil || refusal != nil || json.Unmarshal(answer, &result) != nil || !result.Done {
+	if err != nil || refusal != nil || result.Decode(answer) != nil || !result.Done {
 		return changes.Replayed{}
 	}
 	return result

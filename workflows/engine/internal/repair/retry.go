@@ -2,7 +2,6 @@ package repair
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
 	"slices"
 
@@ -58,10 +57,11 @@ func (p *planner) planRetry(r, last *rows.Run) error {
 }
 
 // differs adds a pause to the plan if no failure can be discarded only because the worker's code does not fit the
-// history at all. A deploy is no reason to start over, unless the user has asked for that.
+// history at all. A deploy is no reason to start over. That holds even if the user accepts repeated work, because a
+// retry of many runs accepts it for those that have compensated. A reset starts such a run over.
 func (p *planner) differs(r *rows.Run) bool {
 	recorded := p.verdicts[r.Number].recorded
-	if recorded.Pause == "" || recorded.Risk != "" || p.ask.Accept&workflows.RiskRepeat != 0 {
+	if recorded.Pause == "" || recorded.Risk != "" {
 		return false
 	}
 	p.plan.addReplay(&replay{id: string(r.ID), workflow: string(r.Type)}, recorded)
@@ -86,8 +86,13 @@ func HasFailedCompensation(v *core.View, r *rows.Run) (bool, error) {
 	if r.Status != rows.StatusCanceled && r.Status != rows.StatusTimedOut {
 		return false, nil
 	}
+	failed, err := failedCompensations(v, r)
+	return len(failed) > 0, err
+}
+
+func failedCompensations(v *core.View, r *rows.Run) (rows.UnfinishedWork, error) {
 	left, err := rows.ParseUnfinished(v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, r.Number)))
-	return len(left.Only(unfinished.CompensationFailed)) > 0, err
+	return left.Only(unfinished.CompensationFailed), err
 }
 
 // planContinuation plans the run that continues r from its failures.
@@ -176,7 +181,7 @@ func (p *planner) choose(r *rows.Run, n *ending, step string) (causes []failedWo
 			var input jsonwrite.Object
 			input.Number("cut", uint64(cut)).JSON("doubtful", history.NumberList(revisions(doubtful, cut))).JSON("sure", history.NumberList(revisions(others, cut)))
 			answers, _ := answersOf(p.v, r) // planner.willReplay reports an error.
-			encoded, _ := json.Marshal(answers)
+			encoded, _ := changes.MarshalAnswers(answers)
 			asRecorded := changes.Repair{Cut: uint64(cut), Retry: true, Answers: answers}
 			p.trials = append(p.trials, trial{replay{id: string(r.ID), number: r.Number, repair: asRecorded}, input.JSON("answers", encoded).Done()})
 		}

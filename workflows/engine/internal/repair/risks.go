@@ -328,7 +328,7 @@ func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
 	}
 	isPending := false // A paused child has not recorded its cancel yet.
 	if cancel == nil && child.Is(rows.FlagCanceling) {
-		err = (&lostInputs{planner: p}).eachInput(child, func(kind string, data []byte) {
+		err = p.eachInput(child, 0, func(kind string, data []byte) {
 			if !isPending && kind == workflows.KindCancelRequested && !isTimeout(&event.Event{Data: data}) {
 				isPending, reason = true, jsonread.TextIn(data, "reason")
 			}

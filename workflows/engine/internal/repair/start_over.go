@@ -26,6 +26,13 @@ func (p *planner) startOver(r *rows.Run, cannotContinue error) error {
 	}
 	p.plan.preface = event.AsError(cannotContinue).Message + ". In a retry, "
 	why := fmt.Sprintf("run %s can only start over, so %s", r.ID, work.repeated)
+	failed, err := failedCompensations(p.v, r)
+	if err != nil {
+		return err
+	}
+	if len(failed) > 0 {
+		why += ", although its earlier work is not undone (" + failed.Summary() + ")"
+	}
 	p.plan.addRisks(workflows.Risk{Kind: workflows.RiskRepeat, Run: string(r.ID), Why: why, Fact: workflows.FactStartsOver})
 	for _, name := range work.once {
 		p.mustName(name, fmt.Sprintf("run %s would start over, but its step %s runs at most once, and may have taken effect", r.ID, name))
