@@ -32,6 +32,7 @@ func packRow(dst []byte, c *chunk, erased bool) []byte {
 		dst = binary.LittleEndian.AppendUint64(dst, chunkHash(c.first, c.body))
 	}
 	head := len(dst)
+	//lint:ignore SA1019 The stored format is S2.
 	block := s2.EncodeBetter(dst[head:cap(dst)], c.body) // in that memory, since it is enough
 	return dst[:head+len(block)]
 }

@@ -96,8 +96,10 @@ func (b *batch) message(narrow bool) *edriv1.LinkBatch {
 	switch {
 	case b.count == 0:
 	case narrow:
+		//lint:ignore SA1019 Links send S2.
 		m.Events = s2.EncodeBetter(nil, b.rows)
 	default:
+		//lint:ignore SA1019 Links send S2.
 		m.Events = s2.Encode(nil, b.rows)
 	}
 	b.sent = len(m.Events)

@@ -35,6 +35,7 @@ type Keys struct {
 
 // NewKey returns the text of a key file with a new key.
 func NewKey() (string, error) {
+	//lint:ignore SA1019 The manual and stored backups use X25519 keys, which the age command of every release reads.
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		return "", err
