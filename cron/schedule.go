@@ -86,10 +86,14 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 		return nil, err
 	}
 	if s.spec.limit != spec.limit {
-		s.left = spec.limit
+		s.left, s.restored = spec.limit, false
 	}
 	// Where its fires have been used up they stay so, until there are others.
 	s.ended = s.ended && s.spec.limit != 0 && s.spec.limit == spec.limit && s.left == 0
+	if o.limitInAll && spec.limit != 0 && spec.limit != s.spec.limit {
+		s.left -= min(s.left, s.Fired+s.buffered)
+		s.ended = s.left == 0
+	}
 	s.definition.spec, s.spec, s.actor = o.spec, spec, []byte(tx.Principal())
 	s.putDefinition(tx)
 	s.restart(tx)
@@ -103,6 +107,7 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 // that keepTimes has kept.
 func (s *schedule) restart(tx *core.Tx) {
 	s.revision++
+	s.unanswered = false
 	if !s.changed {
 		s.through = max(s.through, tx.Now())
 		s.next, s.due = 0, 0

@@ -137,7 +137,7 @@ func TestAPushActsWithTheCurrentRightsOfItsMaker(t *testing.T) {
 	g.bind("bob", access.Worker, "pusher")
 	denied("bob", ofType("bills", "x", event.Target{Push: r.URL + "/bob", Secret: "bills.key"}), "[use]")
 	g.bind("eve", access.Worker)
-	denied("eve", event.Subscription{Name: "bills"}, "[push]")
+	denied("eve", event.Subscription{Name: "bills", Version: 1}, "[push]")
 
 	g.emit("order.placed", "1")
 	g.awaitAlarm(filepath.Join(g.cfg.DataDir, "secrets", "bills.key"))
@@ -373,7 +373,7 @@ func TestEventsStartAndSignalRunsOnceAndInOrder(t *testing.T) {
 	g.emit("placed", `not JSON`)
 	g.awaitDead("placed", "no run id at /id", "no run id at /id", "not JSON")
 	again := ofType("again", "again", event.Target{StartWorkflow: "collect", RunID: "/id"})
-	again.MaxDeliver = 1
+	again.Backoff = []time.Duration{time.Hour} // the refusal is final, so there is no retry
 	g.subscribe(access.Admin, again)
 	g.emit("again", fmt.Sprintf(`{"id":%q}`, anyID))
 	g.awaitDead("again", "is under way")

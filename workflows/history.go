@@ -29,7 +29,7 @@ const (
 	// KindWorkerLost says that the worker which had the run is gone. The attempt of each running step
 	// ends.
 	KindWorkerLost = "worker.lost" // the event's data has type Note
-	// KindRetryRequested lets the steps that blocked the run start again.
+	// KindRetryRequested lets the steps that blocked the run start again. It also wakes a run for an answer about its wait.
 	KindRetryRequested = "retry.requested" // the event's data has type Note
 	// KindStepResolved says that a person gave a step its result or its error.
 	KindStepResolved = "step.resolved" // the event's data has type StepResolved
@@ -229,6 +229,8 @@ type TimerRecord struct {
 	For string `json:"for"`
 	// Failed is set if the timer is the wait before a request's next attempt.
 	Failed *FailedRequest `json:"failed,omitempty"`
+	// Grace is true if the timer limits the run's wait for its open work after a success.
+	Grace bool `json:"grace,omitempty"`
 }
 
 // FailedRequest describes the failed attempt of a request.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -51,7 +50,9 @@ type StepOptions struct {
 type stepSpec struct {
 	name    string
 	options StepOptions
-	call    func(ctx context.Context, input json.RawMessage) (json.RawMessage, error)
+	// namedRetry is the retry policy as the last call of With has named it, or nil; see step_stored.go.
+	namedRetry *Retry
+	call       func(ctx context.Context, input json.RawMessage) (json.RawMessage, error)
 	// check returns an error if the workflow's code cannot decode a result.
 	check func(result json.RawMessage) error
 	err   error // set if the arguments of NewStep were invalid
@@ -148,6 +149,7 @@ func (m *machine) begin(o *op) {
 // proceed starts an attempt of a step without waiting in the step's queue.
 func (m *machine) proceed(o *op) {
 	o.lost = false
+	m.followUnrecordedStart(o)
 	if o.step.once() {
 		m.emitStarted(o)
 	}
@@ -221,6 +223,7 @@ func (m *machine) applyWorkerLost(in input) {
 		if o.state != opAsked {
 			continue
 		}
+		m.followLostAttempt(o)
 		retry := &o.step.options.Retry
 		lost := workerLost(o.name)
 		undone := m.replay.undone[in.at] != 0
@@ -282,18 +285,13 @@ type stepBlocked struct {
 
 const reasonStepFailed = "step failed"
 
-// With returns the same step with other options. They replace all of the step's options, so repeat the retry policy
-// and the queue to keep them. With logs a warning if it drops either. To drop them on purpose, call
-// With(StepOptions{}) first.
+// With returns the same step with other options. It keeps each option that is zero in options, also within Retry. To
+// remove options, call With(StepOptions{}) first, which removes them all.
 func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
 	spec := *s.spec
-	if !isZero(options) {
-		if isZero(options.Retry) && !isZero(spec.options.Retry) {
-			warnOfDropped(spec.name, "Retry")
-		}
-		if options.Queue == nil && spec.options.Queue != nil {
-			warnOfDropped(spec.name, "Queue")
-		}
+	spec.namedRetry = new(options.Retry)
+	if !reflect.ValueOf(options).IsZero() {
+		keepUnset(reflect.ValueOf(&options).Elem(), reflect.ValueOf(s.spec.options))
 	}
 	spec.options = options
 	return Step[In, Out]{&spec}
@@ -301,17 +299,22 @@ func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
 
 // WithKey returns the same step with another key for the per-key limits of its queue.
 func (s Step[In, Out]) WithKey(key string) Step[In, Out] {
-	options := s.spec.options
-	options.Key = key
-	return s.With(options)
+	spec := *s.spec
+	spec.options.Key = key
+	return Step[In, Out]{&spec}
 }
 
-func warnOfDropped(step, option string) {
-	warnings.Process().Once(step, option).Warn(warnings.DroppedStepOption,
-		"Step.With replaces all options, and drops one that the step declares; repeat the option to keep it", "step", step, "option", option)
+// keepUnset gives the zero fields of a struct the values that they have in old.
+func keepUnset(given, old reflect.Value) {
+	for i := range given.NumField() {
+		switch field := given.Field(i); {
+		case field.Kind() == reflect.Struct:
+			keepUnset(field, old.Field(i))
+		case field.IsZero():
+			field.Set(old.Field(i))
+		}
+	}
 }
-
-func isZero(v any) bool { return reflect.ValueOf(v).IsZero() }
 
 type taskKey struct{}
 

@@ -94,6 +94,44 @@ func TestUpdatesBehindAContinuationGoOnInTheirOrder(t *testing.T) {
 	}
 }
 
+func TestALaterSignalOrTimerDoesNotOvertakeUpdates(t *testing.T) {
+	cart := workflows.Define("cart", 1, func(ctx workflows.Context, _ int) (int, error) {
+		items := 0
+		workflows.HandleUpdate(ctx, "count", func(workflows.Context, struct{}) (int, error) {
+			items++
+			return items, nil
+		}, nil)
+		limited, cancel := workflows.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		_, _ = workflows.Signals[any](ctx, "checkout").Receive(limited)
+		return items, nil
+	})
+	for name, end := range map[string]func(*world){
+		"signal": func(w *world) { w.succeeds(w.Signal("r", "checkout", nil)) },
+		"timer":  func(*world) { time.Sleep(2 * time.Minute) },
+		"signal before more inputs": func(w *world) {
+			w.succeeds(w.Signal("r", "checkout", nil))
+			go func() { _, _ = w.UpdateRun(w.Context(), workflows.RunID{ID: "r"}, "late", "count", nil) }()
+			synctest.Wait()
+			w.succeeds(w.Signal("r", "noise", nil))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.start("cart", "r", 0)
+				synctest.Wait()
+				w.stop()
+				answers := w.sendInOrder(3, func() { w.succeeds(w.Signal("r", "noise", nil)) })
+				end(w)
+				w.work()
+				if got, billed := answers(), completed[int](w, "r"); !slices.Equal(got, oneTo(3)) || billed != 3 {
+					w.Errorf("the updates got %v, and the run has billed %d items", got, billed)
+				}
+			}, cart)
+		})
+	}
+}
+
 func TestEachUpdateCountsOnceAcrossRunsAndFaults(t *testing.T) {
 	slow.Test(t)
 	step := workflows.NewStep("work", func(context.Context, struct{}) (struct{}, error) {
@@ -183,4 +221,37 @@ func TestTheGuidesTillCountsEachSale(t *testing.T) {
 			t.Errorf("sum %s, %v", sum, err)
 		}
 	}, Till)
+}
+
+func TestARunThatGoesOnAfterADrainTakesUpdatesAgain(t *testing.T) {
+	save := workflows.NewStep("save", func(context.Context, int) (int, error) {
+		time.Sleep(time.Minute)
+		return 0, nil
+	})
+	add := workflows.NewUpdate[int, int]("add")
+	flow := workflows.Define("sum", 1, func(ctx workflows.Context, total int) (int, error) {
+		add.Handle(ctx, func(_ workflows.Context, n int) (int, error) {
+			total += n
+			return total, nil
+		}, nil)
+		if err := workflows.DrainUpdates(ctx); err != nil {
+			return 0, err
+		}
+		_, _ = save.Do(ctx, total)
+		saved := total
+		return saved, workflows.Sleep(ctx, time.Hour)
+	})
+	inWorld(t, func(w *world) {
+		w.start("sum", "r", 0)
+		time.Sleep(time.Second)
+		for _, want := range []int{1, 2} { // the first update comes during the step
+			if got, err := add.Send(w.Context(), w.Cluster, "r", 1); got != want || err != nil {
+				w.Errorf("got %d and %v, want %d", got, err, want)
+			}
+		}
+		w.crash()
+		if saved := completed[int](w, "r"); saved != 0 {
+			w.Errorf("an update has changed the total to %d during the step", saved)
+		}
+	}, flow)
 }

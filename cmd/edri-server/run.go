@@ -21,8 +21,9 @@ func (p *program) runCommand() *cobra.Command {
 To create a cluster, start each node with the same --peers: the Raft addresses of all
 nodes. To add a node later, start it with --join and the API URL of any member. The new
 node copies the cluster's data, and then becomes a voting member. If the new node takes
-the place of an old node, also give --replace. To restart a node, run the same command
-again.
+the place of an old node, also give --replace. Before a cluster of one node can grow,
+restart that node with --join and the API URLs of the new nodes. To restart a node, run
+the same command again.
 
 A setting comes from the first of these places that has it:
   1. its flag                     --node-id
@@ -91,7 +92,7 @@ func addSettings(flags *pflag.FlagSet, settings []server.Setting) settingFlags {
 		value := new(string)
 		values[s.Name] = value
 		doc := s.Doc
-		if s.Default != "" && s.Value != "" {
+		if s.Default != "" && s.Default != "false" {
 			doc += fmt.Sprintf(" (default %s)", s.Default)
 		}
 		flags.Var(settingValue{value, cmp.Or(s.Value, "true|false")}, s.Name, doc)

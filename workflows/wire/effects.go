@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"fmt"
 	"sync"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	intwire "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -56,7 +57,11 @@ func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
 		return nil, err
 	}
 	if !a.IsDelayed() {
-		return EncodeAppend(a.Stream, a.Expected, &e)
+		op, err := EncodeAppend(a.Stream, a.Expected, &e)
+		if err != nil || !a.FailIfDuplicate {
+			return op, err
+		}
+		return withFailIfDuplicate(op), nil
 	}
 	named := *a
 	named.Event = e
@@ -65,6 +70,16 @@ func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
 		return nil, err
 	}
 	return EncodeOp(ops.AppendLater, later)
+}
+
+// withFailIfDuplicate sets the option fail_if_duplicate of an append, which is encoded as an element of Commit.ops.
+func withFailIfDuplicate(element []byte) []byte {
+	const commitOps, failIfDuplicate = 7, 5
+	return intwire.Rewrite(element, commitOps, func(op []byte) []byte {
+		return intwire.Rewrite(op, ops.Append, func(body []byte) []byte {
+			return intwire.Insert(body, failIfDuplicate, intwire.AppendBool(nil, failIfDuplicate, true))
+		})
+	})
 }
 
 func encodeKeyChange(k managers.KeyChange) ([]byte, error) {
@@ -136,11 +151,7 @@ func WithID(e event.Event) (event.Event, error) {
 	if e.ID != "" {
 		return e, nil
 	}
-	id, err := uuid.NewV7()
-	if err != nil {
-		return e, event.Errorf(event.CodeInternal, "make an id: %v", err)
-	}
-	e.ID = id.String()
+	e.ID = uuid.NewV7().String()
 	return e, nil
 }
 

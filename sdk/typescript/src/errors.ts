@@ -1,5 +1,6 @@
 import { inspect } from "node:util";
-import { checked, integer, ms, optional, text, tolerated } from "./checks/rules.js";
+import { checked, integer, ms, optional } from "./checks/rules.js";
+import { problemText } from "./checks/problem-text.js";
 
 // Errors may be each other's causes.
 const maxCauses = 10;
@@ -41,11 +42,11 @@ export class Problem extends Error {
     readonly detail = "",
     readonly type = "about:blank",
   ) {
-    super(`${status} ${title}` + (detail && `: ${detail}`));
-    this.status = tolerated(integer, status, "status of Problem");
-    this.title = tolerated(text, title, "title of Problem");
-    this.detail = tolerated(text, detail, "detail of Problem");
-    this.type = tolerated(text, type, "type of Problem");
+    super(`${status} ${problemText(title)}` + (detail ? `: ${problemText(detail)}` : ""));
+    this.status = checked(integer, status, "status of Problem");
+    this.title = problemText(title);
+    this.detail = problemText(detail);
+    this.type = problemText(type) || "about:blank";
   }
 }
 

@@ -1,7 +1,7 @@
 // Finds the public calls and their options in the SDK's declarations, with the compiler.
 import { fileURLToPath } from "node:url";
 import * as edri from "edri";
-import ts from "typescript";
+import ts from "@typescript/typescript6"; // the last release with a stable compiler API
 
 const files = ["index", "testing"].map((name) => fileURLToPath(new URL(`../dist/src/${name}.d.ts`, import.meta.url)));
 const settings = { strict: true, types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext };
@@ -31,7 +31,7 @@ const opaque = {
   Workflow: neighbour,
 };
 
-const nothing = async () => {};
+const nothing = async (...args) => void args; // withTimeout refuses a function without parameters
 const nameOf = (type) => (type.aliasSymbol ?? type.symbol)?.name;
 const choices = (type) => (type.isUnion() ? type.types : [type]);
 const itemOf = (type) => checker.isArrayType(type) && checker.getTypeArguments(type)[0];

@@ -31,16 +31,11 @@ warnings:
     remedy: Check the part of the filter that the message names.
 
   - code: heartbeat-details-lost
-    in: [host]
-    meaning: The details of a heartbeat cannot be recorded, or the next attempt cannot decode them.
-    remedy: Send small details, and read them with the same type.
+    in: [go]
+    meaning: "`HeartbeatDetails` has returned false, because the details of an earlier attempt do not fit its type."
+    remedy: Read the details with the type that you pass to `Heartbeat`. After a deploy that changes that type, the step starts from the beginning.
 
   - code: tunnel-random-id
     in: [host]
     meaning: A tunnel's handler commits before it has read or sent a new message, so a retry can repeat the writes with new ids.
     remedy: Commit after a message, or give the events and runs your own ids.
-
-  - code: tunnel-reply-after-commit
-    in: [host]
-    meaning: A tunnel's handler replies after it has committed the message, so a failure can lose the reply.
-    remedy: Send the reply before the commit, or pass it to the commit.

@@ -1,4 +1,4 @@
-"""The unset fields of a Pydantic model stay unset inside a run, unless the run has older rules."""
+"""The unset fields of a Pydantic model stay unset, unless a run has older rules or a replay compares them."""
 
 import unittest
 from dataclasses import dataclass
@@ -6,6 +6,7 @@ from typing import Optional, Union
 
 import edri
 from edri import flow
+from edri._internal.operations.idempotency import digest
 from playing import CURRENT_RULES, cluster_with_rules
 from pydantic import BaseModel, Field
 
@@ -63,6 +64,62 @@ def run_with(rules):
 
 class Unset(unittest.TestCase):
     def test_models_keep_their_unset_fields_inside_a_run(self):
-        unchanged = [["by_user", "tags"], "Rename", {"name": "a", "planId": None}]
-        self.assertEqual(run_with(CURRENT_RULES), [[["name"], ["plan"], ["name"]], *unchanged])
-        self.assertEqual(run_with(5), [[["name", "plan"]] * 3, *unchanged])
+        unchanged = [["by_user", "tags"], "Rename"]
+        self.assertEqual(run_with(CURRENT_RULES), [[["name"], ["plan"], ["name"]], *unchanged, {"name": "a"}])
+        self.assertEqual(run_with(5), [[["name", "plan"]] * 3, *unchanged, {"name": "a", "planId": None}])
+
+    def test_models_keep_their_unset_fields_in_events_requests_and_keys(self) -> None:
+        app = edri.App()
+
+        @app.handler("echo", types="patch")
+        def echo(patch: Patch) -> list[Patch]:
+            return [patch]
+
+        with cluster_with_rules(app, CURRENT_RULES) as cluster:
+            client = cluster.client
+            for patch, sent in (Patch(name="a"), {"name": "a"}), (Patch(planId=None), {"planId": None}):
+                client.append("patches", edri.Event("patched", patch))
+                client.put("patch", patch)
+                self.assertEqual(list(client.read("patches"))[-1].data, sent)
+                self.assertEqual(client.get("patch").value, sent)
+                self.assertEqual(client.call(edri.Event("patch", patch)).data, [sent])
+
+    def test_workflow_code_sends_all_fields_as_its_history_has_them(self) -> None:
+        app = edri.App()
+
+        @app.workflow()
+        async def code() -> list[str]:
+            await flow.signal("r", "patch", Patch(name="a"))
+            return names(await flow.receive("patch", Patch))
+
+        with cluster_with_rules(app, CURRENT_RULES) as cluster:
+            self.assertEqual(cluster.result(cluster.client.start(code, id="r")), ["name", "plan"])
+
+    def test_models_keep_their_unset_fields_on_their_way_to_a_run(self):
+        app = edri.App()
+
+        @app.step()
+        def relay() -> None:
+            edri.attempt().commit(edri.Signal("r", "patch", Patch(name="from a step")))
+
+        @app.workflow()
+        async def code(patch: Patch):
+            def answer(patch: Patch):
+                return names(patch)
+
+            flow.on_update("patch", answer)
+            flow.on_query("patch", answer)
+            await relay()
+            return [names(patch)] + [names(await flow.receive("patch", Patch)) for _ in range(3)]
+
+        patch = Patch(name="a")
+        with cluster_with_rules(app, CURRENT_RULES) as cluster:
+            run = cluster.client.start(code, patch, id="r", signal=("patch", patch))
+            self.assertEqual(cluster.client.update(run, "patch", patch), ["name"])
+            self.assertEqual(cluster.client.query(run, "patch", patch), ["name"])
+            cluster.client.signal(run, "patch", patch)
+            self.assertEqual(cluster.result(run), [["name"]] * 4)
+
+    def test_models_have_all_fields_in_the_digest_of_an_idempotency_key(self):
+        digests = [digest([edri.Start("w", input)], "/s") for input in (Patch(name="a"), {"name": "a", "planId": None})]
+        self.assertEqual(*digests)

@@ -45,7 +45,7 @@ export async function subscribe(
   const types = givenTypes ?? [];
   for (const setting of remove || []) {
     if (setting === "filter") options.filter ??= {};
-    else options[setting] ??= "";
+    else if (setting !== "types") options[setting] ??= "";
   }
   const get = (): Promise<Subscription> => transport.call("Subscriptions/Get", { name });
   const advise = (code: WarningCode, text: string) => warn(transport.judge, code, text, { headline: `subscription ${name} ${text}` });
@@ -87,7 +87,9 @@ export async function subscribe(
     // Without a target the cluster keeps the stored one, and its maker.
     const createSubscription = { name, config: { ...was, ...named, target }, start: encodeStart(start), ensure: was !== undefined };
     try {
-      if (needsCreate) await transport.call("Subscriptions/Create", createSubscription);
+      if (was && removesOnPurpose(was, named, { ...options, target, remove }))
+        await sessions.commit([{ updateSubscription: { name, config: createSubscription.config, force: true } }]);
+      else if (needsCreate) await transport.call("Subscriptions/Create", createSubscription);
       else await sessions.commit([{ createSubscription }]);
       found = await get().catch(() => ({})); // the write has taken effect
       break;
@@ -120,6 +122,26 @@ export async function subscribe(
         `pass ${setting} to confirm it, or pass remove: ["${setting}"] to remove it`,
     );
   }
+}
+
+/** Reports whether the call names a removal, and leaves out nothing that the node would refuse to remove. */
+function removesOnPurpose(was: Config, named: Config, { target, ...options }: SubscribeOptions): boolean {
+  const removesFilter = options.filter !== undefined && Object.keys(options.filter).length === 0;
+  const removesTypes = (options.remove || []).includes("types");
+  const removes = removesFilter || removesTypes || [options.where, options.stream, options.streamPrefix].includes("");
+  const omitsPrefix = was.streamPrefix && options.streamPrefix === undefined;
+  const lacked = attributes(was.filter).difference(attributes(named.filter));
+  if (removesTypes) lacked.delete("type");
+  const omitsAttribute = lacked.size > 0 && !removesFilter;
+  const omitsSecret = target && (["secret", "headers"] as const).some((name) => was.target?.[name] && !target[name]);
+  return removes && !omitsPrefix && !omitsAttribute && !omitsSecret;
+}
+
+/** Returns the attributes that a filter compares. */
+function attributes(filter = ""): Set<string> {
+  const names = new Set<string>();
+  JSON.parse(filter || "{}", (name, value: unknown) => void (typeof value === "string" && names.add(name)));
+  return names;
 }
 
 export async function waitHandled(transport: Transport, name: string, position: number, signal?: AbortSignal) {

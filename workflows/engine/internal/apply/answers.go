@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/changes"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -26,7 +27,8 @@ import (
 const maxAnsweredRanges = 200
 
 // answerChanges executes answer_changes. If the workflow has too many answers, it forgets the oldest.
-func answerChanges(tx *core.Tx, o runop.Answers) ([]byte, error) {
+func (x *execution) answerChanges(o runop.Answers) ([]byte, error) {
+	tx := x.tx
 	d, err := definitions.ResolveVersion(tx, &runop.Start{Type: o.Type})
 	if err != nil {
 		return nil, err
@@ -42,8 +44,12 @@ func answerChanges(tx *core.Tx, o runop.Answers) ([]byte, error) {
 		if given.Work == runop.WorkSame {
 			a.SameAs = cmp.Or(string(given.RenamedTo), a.Name)
 		}
-		if given.Work != runop.WorkUnknown {
-			answers = append(answers, a)
+		if given.Work == runop.WorkUnknown {
+			continue
+		}
+		answers = append(answers, a)
+		if err := x.wakeAnswered(o.Type, given.Name); err != nil {
+			return nil, err
 		}
 	}
 	tx.Put(rows.NameKey(rows.KindAnswers, o.Type), rows.AnswersRow(answers[max(0, len(answers)-runop.MaxAnswers):]))
@@ -63,6 +69,9 @@ func (x *execution) block(r *rows.Run, reason, details []byte) error {
 	answers, err := readAnswers(x.tx, r.Type)
 	if err != nil {
 		return err
+	}
+	if x.tx.Feature() >= feature.GraceNeedsNoAnswer {
+		answers = changes.WithGraceAnswer(answers)
 	}
 	if len(answers) > 0 && len(r.History) < maxAnsweredRanges && r.Events < limits.MaxEvents {
 		if answered, ok := changes.Decide(changedCalls(details), answers); ok {

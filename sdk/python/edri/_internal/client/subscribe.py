@@ -56,6 +56,8 @@ class Selection:
     types: list[str]
     prefixes: list[str]
     filter: Mapping[str, Any] | None
+    stream_prefix: str | None
+    removes_types: bool
 
 
 class OrderingKeyBlocked(Error):
@@ -111,7 +113,9 @@ async def subscribe(
             break
         create = {"name": name, "config": config, "start": start, "ensure": bool(found)}
         try:
-            if needs_call:
+            if _removes_on_purpose(was, config, named, selection):
+                await sessions.commit([encode({"updateSubscription": {"name": name, "config": config, "force": True}})])
+            elif needs_call:
                 await transport.call("Subscriptions/Create", create)
             else:
                 await sessions.commit([encode({"createSubscription": create})])
@@ -152,6 +156,23 @@ async def subscribe(
             config[setting],
             setting,
         )
+
+
+def _removes_on_purpose(was: Message, config: Message, named: Message, selection: Selection) -> bool:
+    """Reports whether the call names a removal, and leaves out nothing that the node would refuse to remove."""
+    removes = selection.removes_types or selection.filter == {} or "" in (selection.stream_prefix, named.get("where"), named.get("stream"))
+    omits_prefix = was.get("streamPrefix") and selection.stream_prefix is None
+    lacked = _attributes(was.get("filter", "")) - _attributes(config["filter"]) - ({"type"} if selection.removes_types else set())
+    omits_attribute = lacked and selection.filter != {}
+    omits_secret = "target" in named and any(name in was.get("target", {}) and name not in named["target"] for name in ("secret", "headers"))
+    return bool(was) and removes and not (omits_prefix or omits_attribute or omits_secret)
+
+
+def _attributes(filter: str) -> set[str]:
+    """Returns the attributes that a filter compares."""
+    names: set[str] = set()
+    json.loads(filter or "{}", object_hook=lambda part: names.update(name for name, value in part.items() if isinstance(value, str)))
+    return names
 
 
 def _kept_selectors(config: Message, named: Message, selection: Selection) -> Iterator[str]:

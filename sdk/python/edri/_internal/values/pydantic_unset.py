@@ -1,7 +1,7 @@
 """Keeps the unset fields of Pydantic models unset, so that a partial update stays one.
 
-Only the inputs and results that a run writes are affected. Other JSON decides the digests of idempotency keys and the
-effect ids of starts, which must not change with an upgrade.
+A run with older rules writes all fields. Other workflow code omits them only in inputs and results, because a replay
+compares its signals, requests and events with a history that may have all fields.
 """
 
 from __future__ import annotations
@@ -11,25 +11,43 @@ from contextvars import ContextVar
 from typing import Any, TypeVar
 
 from ..warnings.scope import current_scope
+from .corrections_stored import is_workflow_code
 from .set_order import members_of
 
 T = TypeVar("T")
 
-_in_run = ContextVar("edri.in_run", default=False)
-keeps_unset = _in_run.get
+_keeps: ContextVar[bool | None] = ContextVar("edri.keeps_unset", default=None)
+keeps_unset = _keeps.get
+"""Returns True inside keeping_unset, False inside with_all_fields, and None elsewhere."""
 
 
-def inside_run(encode: Callable[..., T], *args: Any) -> T:
-    """Encodes an input or a result by the rules of the current run."""
-    return encode(*args) if current_scope().is_older_run else keeping_unset(True, encode, *args)
+def keeping_unset(encode: Callable[..., T], *args: Any) -> T:
+    """Encodes an input or a result. A run with older rules writes all fields."""
+    if current_scope().is_older_run or _keeps.get() is False:
+        return encode(*args)
+    return _within(True, encode, *args)
 
 
-def keeping_unset(keeps: bool, function: Callable[..., T], *args: Any) -> T:
-    token = _in_run.set(keeps)
+def keeps_unset_by_default() -> bool:
+    """Reports whether a value should be encoded with keeping_unset, although its caller has not asked for that."""
+    return _keeps.get() is None and not is_workflow_code() and not current_scope().is_older_run
+
+
+def with_all_fields(encode: Callable[..., T], *args: Any) -> T:
+    """Is for JSON that is only compared, and never sent."""
+    return _within(False, encode, *args)
+
+
+def is_only_compared() -> bool:
+    return _keeps.get() is False
+
+
+def _within(keeps: bool, encode: Callable[..., T], *args: Any) -> T:
+    token = _keeps.set(keeps)
     try:
-        return function(*args)
+        return encode(*args)
     finally:
-        _in_run.reset(token)
+        _keeps.reset(token)
 
 
 def without_unset(plain: Any, value: Any) -> Any:
