@@ -57,7 +57,11 @@ func (s *site) retryRun(id string) {
 // resetRun resets a run to its beginning, once it has ended.
 func (s *site) resetRun(id string, end workflows.Status) {
 	run := s.awaitRun(id, end)
-	must(s.ResetRun(s.ctx, run.RunID, client.Reset{Revision: run.History[0].From}))
+	to := client.Reset{Revision: run.History[0].From}
+	if end == workflows.Canceled {
+		to.Accept = workflows.RiskDecided
+	}
+	must(s.ResetRun(s.ctx, run.RunID, to))
 }
 
 // goWorker returns a worker of the workflows that code makes.

@@ -191,7 +191,9 @@ class Collecting(unittest.TestCase):
     def test_a_reset_withdraws_the_calls_that_it_undoes(self):
         kept, undone = written("a", 0, ["kept"]), written("b", 0, ["undone"], call="1/2", history=[(1, 8)])
         new = written("c", 0, ["new"], run="2", call="1/3", history=[(1, 6), (10, 11)])
-        self.assertEqual(collected(kept, undone, new, undone, discarded=[(7, 9)]), ["kept", "new"])
+        kept_done, undone_done = written("a", 1), written("b", 1, call="1/2", history=[(1, 8)])
+        self.assertEqual(collected(kept, kept_done, undone, undone_done, new, undone, discarded=[(7, 9)]), ["kept", "new"])
+        self.assertEqual(collected(kept, new, discarded=[(7, 9)]), ["new"])  # A call without a result loses its output too.
 
     def test_missing_items_are_an_error(self):
         self.assertRaisesRegex(edri.Error, "lost items", collected, written("a", 1, ["a2"]))
