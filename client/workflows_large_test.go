@@ -68,7 +68,7 @@ func TestRunThatHasNoRoomToContinue(t *testing.T) {
 		r, err = c.Run(ctx, client.RunID{ID: run.ID}, client.Linearizable)
 		return err != nil || r.Paused
 	})
-	if err != nil || r.Note != "too_large" || r.Events != 2 || ran.Load() != 2 {
+	if err != nil || r.Note != "too_large" || r.Events != 3 || ran.Load() != 2 {
 		t.Fatalf("the run is %+v, %v, the step ran %d times", r, err, ran.Load())
 	}
 	size.Store(956 << 10)

@@ -52,7 +52,7 @@ var samples = map[protoreflect.Name]string{
 	"RetryStep":            `{"id":"r"}`,
 	"PreviewRepairRequest": `{"reset":{"id":"r","revision":1}}`,
 
-	"ResetRun":                 `{"id":"r","revision":1}`,
+	"ResetRun":                 `{"id":"r","revision":1,"accept":["decided"]}`,
 	"DismissRun":               `{"id":"r"}`,
 	"StartBulkRepair":          `{"workflow":"w"}`,
 	"StopBulkRepair":           `{"workflow":"w","number":1}`,

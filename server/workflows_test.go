@@ -228,7 +228,7 @@ func TestMetricsTellOfRuns(t *testing.T) {
 	working, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
 	go func() { ended <- r.Run(working, c) }()
-	told(`runs{status="running"} 1`, `runs{status="ended"} 2`, "workers 1", "ready 0", "advances_total 2",
+	told(`runs{status="running"} 1`, `runs{status="ended"} 2`, "workers 1", "ready 0", "advances_total 4",
 		`step_seconds_count{outcome="completed"} 2`, `step_seconds_bucket{outcome="completed",le="65.536"} 2`, `step_seconds_count{outcome="failed"} 0`)
 	stop()
 	if err := <-ended; err != nil {

@@ -129,18 +129,17 @@ func TestAHostOutsideTheNodesPassesOnlyTheWorkersTokenOn(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 
-	// The stop waits for an at-most-once step whose start is recorded. This one never gets the worker's only slot.
+	// The second at-most-once step never gets the worker's only slot. The stop records that, so the next host can run it.
 	edri(exitOK, "workflow", "start", "w", "--id", "once")
 	await("turn")
 	const once = `{"op":"step","name":"s","retry":{"attempts":1}}`
 	say(`{"did":{"copy":2,"do":[` + once + `,` + once + `]}}`)
 	await("step")
-	began := time.Now()
 	stop()
 	if got := await("bye"); !strings.Contains(got, `"retry":true`) {
 		t.Errorf("got %s", got)
 	}
-	if took := time.Since(began); took < 800*time.Millisecond {
-		t.Errorf("the host has waited only %v for the second step", took)
+	if got := edri(exitOK, "workflow", "history", "once", "-o", "jsonl"); !strings.Contains(got, "the step was not under way") {
+		t.Errorf("the history does not say that the second step has not begun: %s", got)
 	}
 }

@@ -28,7 +28,7 @@ func TestCommandsThatRepairARunWork(t *testing.T) {
 			}
 		}
 	}
-	outcomes := []string{"paid", "paid", "paid", "paid", "wired", "receipt 4711", "receipt 4711", "the card was stolen"}
+	outcomes := []string{"paid", "paid", "paid", "wired", "receipt 4711", "receipt 4711", "the card was stolen"}
 	if len(commands) != len(outcomes) {
 		t.Fatalf("the page has the commands %q, want %d", commands, len(outcomes))
 	}
