@@ -33,4 +33,9 @@ func TestChangesOfTheArchiveAreAudited(t *testing.T) {
 	if want := []string{`token/ann set {"keep":"3600s"}`, `token/ann resumed {}`}; !slices.Equal(got, want) {
 		t.Errorf("the audit has %q, want %q", got, want)
 	}
+	// The node reports an error if it stops before its first base backup.
+	await(g.ctx, t, "the first base backup", func() bool {
+		status, err := archive.Status(g.ctx, true)
+		return err == nil && status.State == "writing"
+	})
 }
