@@ -69,6 +69,12 @@ func TestWhatAPageOffersSucceeds(t *testing.T) {
 			for _, g := range group {
 				user := h.as(g.role)
 				done := user.takeOffers(user.followLinks(slices.Concat(scene.Paths, scene.HostilePaths)))
+				if g.role == "admin" { // This run comes last, because its retry is rightly refused until somebody answers.
+					h.failAndDeploy()
+					if r, steps := user.takeOffer("runs.answer", []string{"run?id=o"}); r.Status == http.StatusOK {
+						done = append(done, steps...)
+					}
+				}
 				if len(done) < g.actions {
 					t.Errorf("%s was offered %d kinds of actions, want %d; not: %v", g.role, len(done), g.actions,
 						slices.DeleteFunc(console.ActionNames(), func(name string) bool { return slices.Contains(done, name) }))

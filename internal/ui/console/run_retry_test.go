@@ -78,10 +78,8 @@ func TestADialogConfirmsTheRetryOfAChildThatCleanedUp(t *testing.T) {
 	h.expect(h.do("run.retry", "run", run, "accept:undone", "on", "accept:replaced", "on", "accept:repeat", "on"), http.StatusOK)
 }
 
-func TestTheConsoleOffersTheAnswerThatARetryNeeds(t *testing.T) {
-	slow.Test(t)
-	t.Parallel()
-	h := open(t)
+// failAndDeploy lets the run "o" fail, and then changes the input of its failed step.
+func (h *harness) failAndDeploy() {
 	var amount atomic.Int64
 	charge := workflows.NewStep("charge", func(_ context.Context, n int64) (string, error) {
 		if n == 0 {
@@ -93,13 +91,20 @@ func TestTheConsoleOffersTheAnswerThatARetryNeeds(t *testing.T) {
 	runner, err := workflows.NewRunner(workflows.Config{}, order)
 	h.must(err)
 	var worker sync.WaitGroup
-	worker.Go(func() { _ = runner.Run(t.Context(), h.client) })
-	t.Cleanup(worker.Wait)
-	_, err = order.Start(t.Context(), h.client, "", workflows.StartOptions{ID: "o"})
+	worker.Go(func() { _ = runner.Run(h.t.Context(), h.client) })
+	h.t.Cleanup(worker.Wait)
+	_, err = order.Start(h.t.Context(), h.client, "", workflows.StartOptions{ID: "o"})
 	h.must(err)
-	h.await("failures", "1 unresolved")
-
+	h.await("run?id=o", "Retry the failed steps")
 	amount.Store(7) // as after a deploy
+}
+
+func TestTheConsoleOffersTheAnswerThatARetryNeeds(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	h := open(t)
+	h.failAndDeploy()
+	h.await("failures", "1 unresolved")
 	run := fmt.Sprint("o/", h.run("o").Number)
 	const same = "It is the same work"
 	h.expect(h.get("run?id=o"), http.StatusOK, "A deploy has changed", same)
