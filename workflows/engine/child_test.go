@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
@@ -92,6 +93,21 @@ func TestParentKeepsChildrenThatGoOn(t *testing.T) {
 	p.Must(resetRun("c", 0, uint64(p.run("c").History[0].From)))
 	p.mustStep("c", completeRecord("4"))
 	equal(t, "inbox after that", p.inbox("p"), `1 child.completed {"seq":1,"status":"completed","result":3}`)
+}
+
+func TestASuccessorTakesTheIDOfAChildThatIsAboutToBeTerminated(t *testing.T) {
+	t.Parallel()
+	p := setupOfficeAt(t, feature.SuccessorTakesChildID)
+	p.begin(&edriv1.StartRun{Id: "p", Type: "order"})
+	p.mustStep("p", childRecord(1, &edriv1.StartRun{Id: "c", Type: "order"}, closeTerminated))
+	old := p.run("c").Number
+	p.mustStep("p", continueRecord(&edriv1.StartRun{}))
+	p.mustStep("p", childRecord(1, &edriv1.StartRun{Id: "c", Type: "order"}, closeTerminated))
+	p.ring()
+	equal(t, "inbox of the successor", p.inbox("p"), "")
+	equal(t, "status of the new child", p.run("c").Status, workflows.Running)
+	equal(t, "is the old child", p.run("c").Number == old, false)
+	p.check1(t)
 }
 
 func TestChildrenAreClosedAsTheirParentSaid(t *testing.T) {

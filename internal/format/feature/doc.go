@@ -281,6 +281,9 @@ const (
 	// EveryPlanIsCurrent refuses a reset that drops signals if the run has gone on since the reset was planned, like any
 	// other reset.
 	EveryPlanIsCurrent = 8
+	// SuccessorTakesChildID lets a run that has continued as new start a child with the id of an earlier child that is
+	// about to be terminated.
+	SuccessorTakesChildID = 8
 	// SharedRequestIDs marks a new call, so that it keeps its effect id if its handler moves to a linked cluster.
 	SharedRequestIDs = 8
 	// DiscardedOutput makes a retry that passes on step results mark the rest of the cut-off history as discarded.

@@ -209,6 +209,23 @@ func (x *execution) closeChildren(number uint64) error {
 	return nil
 }
 
+// terminateIfDue terminates a child at once if closeChildren is about to do so, because the child's parent has continued
+// as new. The parent's successor can then use the child's id, however late the leader closes the children.
+func (x *execution) terminateIfDue(child, successor *rows.Run) error {
+	if x.tx.Feature() < feature.SuccessorTakesChildID || child.Status != rows.StatusRunning || child.Parent == 0 {
+		return nil
+	}
+	parent, err := x.Run(child.Parent)
+	if parent == nil || err != nil || parent.Status != rows.StatusContinued || parent.First != successor.First {
+		return err
+	}
+	open, onClose, err := x.openChild(parent, child.Seq)
+	if open != child || onClose != runop.CloseTerminate || err != nil {
+		return err
+	}
+	return x.terminateForParent(parent.Number, child)
+}
+
 // terminateForParent terminates a child, given the number of its ended parent.
 //
 // Below feature.UnfinishedStays, a worker may begin a run's first steps before its first commit. If the parent has the

@@ -164,6 +164,9 @@ func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.R
 		case made, other == from.replaces:
 			return false, nil
 		}
+		if err := x.terminateIfDue(other, from.parent); err != nil {
+			return false, err
+		}
 	}
 	if err := rights.MayMeet(o, from.granted, from.parent != nil, other); err != nil {
 		return false, err
