@@ -35,39 +35,16 @@ func (d *Divergence) details() any {
 	}{d, d.question.calls}
 }
 
-// dropsWork reports whether the code no longer makes a call that may have taken effect.
-func dropsWork(c changes.Call) bool {
-	return c.Becomes == "" && !c.Moved && c.Kind != changes.Timer && c.Kind != changes.Event
-}
-
-// ask adds a question to d, and the commands that answer it. If no answer would be safe, it adds only a remedy.
+// ask adds a question to d, and the commands that answer it.
 func (m *machine) ask(d *Divergence, calls []changes.Call) {
 	d.Input = InputAstray
-	if m.answers.continues && slices.ContainsFunc(calls, dropsWork) {
-		d.Remedy = "put the change in a version block and resume the run, because after continue-as-new the next run could repeat the call with another idempotency key"
-		return
-	}
 	d.question = &question{calls}
-	var same, other []string
-	mayBeSame := true
-	for _, c := range calls {
-		if c.Moved {
-			continue
-		}
-		mayBeSame = mayBeSame && c.Becomes != ""
-		other = append(other, c.Name)
-		if c.Becomes == c.Name {
-			same = append(same, c.Name)
-		} else {
-			same = append(same, c.Name+"="+c.Becomes)
-		}
-	}
+	same, other := changes.Choices(calls)
 	answer := func(flag string, names []string) shell.Command {
-		slices.Sort(names)
-		return shell.Edri("workflow answer", m.def.name).Flag(flag, slices.Compact(names)...)
+		return shell.Edri("workflow answer", m.def.name).Flag(flag, names...)
 	}
 	d.Remedy = fmt.Sprintf("if the new code does other work, run: %s", answer("other-work", other))
-	if mayBeSame {
+	if len(same) > 0 {
 		d.Remedy = fmt.Sprintf("if it is the same work, run: %s\n%s", answer("same-work", same), d.Remedy)
 	}
 }

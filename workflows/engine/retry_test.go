@@ -27,7 +27,7 @@ func (p *plant) failByStep(id string) {
 // plannedRetry returns the operation that a node would propose.
 func (p *plant) plannedRetry(id string) *edriv1.Op {
 	p.Helper()
-	plan, err := new(Engine).PlanRetry(context.Background(), p.Core.View, Retry{Run: id})
+	plan, err := new(Engine).PlanRetry(context.Background(), p.Core.View, Retry{Run: id, Accept: workflows.RiskDecided})
 	if err != nil {
 		p.Fatalf("plan the retry: %v", err)
 	}
@@ -165,4 +165,17 @@ func TestTheChildOfARunWhoseIDStartedAgainMayBeReplaced(t *testing.T) {
 	equal(t, "the risks", risks(), "")
 	o.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
 	equal(t, "the risks after a new start", risks(), "replaced")
+}
+
+func TestAResetDoesNotKeepTheMarkerOfACleanup(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	o.begin(&edriv1.StartRun{Id: "r", Type: "order"})
+	o.mustStep("r", ownRecord(workflows.KindStepFailed, `{"seq":1,"name":"mail","asked":1,"error":{"type":"down"}}`),
+		ownRecord(workflows.KindVersionMarked, `{"change":"edri.cleanup","version":1}`), failRecord(`{"type":"down"}`))
+	plan := o.planReset("r", 3)
+	body, err := plan.Op()
+	m := new(edriv1.ResetRun)
+	equal(t, "the error", cmp.Or(err, proto.Unmarshal(body, m)), nil)
+	equal(t, "the last revision that is kept", m.Revision, 2)
 }

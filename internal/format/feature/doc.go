@@ -273,4 +273,19 @@ const (
 	GraceNeedsNoAnswer = 8
 	// InheritedAttempts lets a Go worker record the start, or the loss, of a step whose limit of attempts Step.With has kept.
 	InheritedAttempts = 8
+	// UnfinishedStays leaves a run's unfinished work with that run, unless a retry, or a reset that discards only
+	// compensations, replaces it. A child that is terminated before its first commit lists no open call.
+	UnfinishedStays = 8
+	// ResetKeepsWaits lets a wait for an event that is open at a reset search from the position at which it began.
+	ResetKeepsWaits = 8
+	// EveryPlanIsCurrent refuses a reset that drops signals if the run has gone on since the reset was planned, like any
+	// other reset.
+	EveryPlanIsCurrent = 8
+	// SuccessorTakesChildID lets a run that has continued as new start a child with the id of an earlier child that is
+	// about to be terminated.
+	SuccessorTakesChildID = 8
+	// SharedRequestIDs marks a new call, so that it keeps its effect id if its handler moves to a linked cluster.
+	SharedRequestIDs = 8
+	// DiscardedOutput makes a retry that passes on step results mark the rest of the cut-off history as discarded.
+	DiscardedOutput = 8
 )

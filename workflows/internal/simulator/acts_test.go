@@ -33,6 +33,8 @@ const (
 	retryAll    verb = "retry all"
 	reset       verb = "reset"
 	complete    verb = "complete a step"
+	failByHand  verb = "fail a step by hand"
+	sameWork    verb = "answer same work"
 	dismiss     verb = "dismiss"
 	dismissAll  verb = "dismiss all"
 )
@@ -43,7 +45,7 @@ var verbs = map[verb]func(*world, act) error{
 	loseAdvance: (*world).loseAdvance, deploy: (*world).deploy, restore: (*world).restore, retry: (*world).retry,
 	retryAll: (*world).repairAll, reset: (*world).reset, complete: (*world).complete, dismiss: (*world).dismiss,
 	dismissAll: (*world).repairAll, feed: (*world).feed, approach: (*world).approach, release: (*world).release,
-	mend: (*world).mend,
+	mend: (*world).mend, failByHand: (*world).complete, sameWork: (*world).answerSameWork,
 }
 
 var errNoTarget = errors.New("the act has no target")
@@ -54,7 +56,7 @@ type act struct {
 	after time.Duration // since the act before
 	// target and variant choose among what is possible at that time, so an act still fits a shrunk program.
 	target, variant int
-	consent         consent // of a repair
+	accept          workflows.Risks // of a repair
 }
 
 func choose[T any](n int, from []T) (chosen T, ok bool) {
@@ -91,7 +93,7 @@ func (w *world) onRun(a act, fits func(*run) bool, do func(*run) error) error {
 	if !ok {
 		return errNoTarget
 	}
-	w.log("%s %v%v", a.verb, r, a.consent)
+	w.log("%s %v%v", a.verb, r, field("accept", a.accept))
 	return do(r)
 }
 

@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -11,8 +12,6 @@ import (
 )
 
 // These scenarios are too rare for the seeds of make test-all.
-
-var noRisks = consent{strict: true}
 
 func (g *generator) failing(k kind) *part {
 	p := g.part(k)
@@ -42,7 +41,29 @@ func (w *world) resetLater(flow kind, eventKind string) {
 	w.pass(time.Minute)
 	r := w.lastRun(w.program.find(flow)[0])
 	events := r.events(eventKind)
-	w.log("reset %v: %v", r, w.resetTo(r, events[len(events)-1], noRisks))
+	w.log("reset %v: %v", r, w.resetTo(r, events[len(events)-1], 0))
+}
+
+func TestRareRepairsThatAcceptNoRisk(t *testing.T) {
+	t.Parallel()
+	for name, seed := range map[string]uint64{
+		"a reset meets a paused child that a person has canceled": 7606,
+		"a retry meets a canceled child that was reset":           14489,
+		"a reset keeps a cancel, and discards its refund":         15008,
+	} {
+		s := drawUnasked(seed)
+		if r := playMixed(t, s); len(r.breaches) > 0 {
+			t.Errorf("%s: %s", name, describe(s, r))
+		}
+	}
+}
+
+func TestAStepStaysInDoubtAfterAResetThatKeepsItsFailure(t *testing.T) {
+	t.Parallel()
+	s := drawMixed(20616)
+	if r := playMixed(t, s); len(r.breaches) > 0 {
+		t.Error(describe(s, r))
+	}
 }
 
 func TestASecondRetryRunsAStepThatHasLostItsWorkers(t *testing.T) {
@@ -57,7 +78,7 @@ func TestASecondRetryRunsAStepThatHasLostItsWorkers(t *testing.T) {
 func TestARetryKnowsThatAResetHasChangedTheIDOfAFailedStep(t *testing.T) {
 	playScript(t, func(g *generator) []*part { return []*part{g.failing(charge)} }, func(w *world) {
 		w.resetLater(order, workflows.KindStepFailed)
-		w.do(act{verb: retryAll, after: time.Minute, consent: noRisks})
+		w.do(act{verb: retryAll, after: time.Minute})
 	})
 }
 
@@ -65,7 +86,7 @@ func TestARetryContinuesAChildWhoseFailureAResetHasKept(t *testing.T) {
 	playScript(t, func(g *generator) []*part { return []*part{g.part(child, g.failing(charge))} }, func(w *world) {
 		w.resetLater(order, workflows.KindChildFailed)
 		w.do(act{verb: endOutage, after: time.Minute})
-		w.do(act{verb: retry, target: 1, consent: noRisks})
+		w.do(act{verb: retry, target: 1})
 		w.pass(time.Minute)
 		if r := w.lastRun(w.program.parts[0]); !r.is(workflows.Completed) {
 			w.breach(notRetried, r.flow, "it is %s", r.Status)
@@ -120,7 +141,7 @@ func TestARetryKeepsTheIDOfAStepThatWasCanceledInTheFirstSecond(t *testing.T) {
 	s.acts = []act{
 		{verb: cancel, target: 1, after: time.Second / 2},
 		{verb: deploy, after: time.Minute},
-		{verb: retryAll, consent: consent{workflows.RiskDecided, true}},
+		{verb: retryAll, accept: workflows.RiskDecided},
 	}
 	r := playMixed(t, s)
 	if len(r.breaches) > 0 || !slices.Contains(r.done, deploy) {
@@ -128,7 +149,7 @@ func TestARetryKeepsTheIDOfAStepThatWasCanceledInTheFirstSecond(t *testing.T) {
 	}
 }
 
-func TestAChildThatIsTerminatedBeforeItsFirstCommitIsListed(t *testing.T) {
+func TestAChildThatIsTerminatedDuringItsFirstStepIsListed(t *testing.T) {
 	t.Parallel()
 	for rules, want := range map[version]bool{rules5: false, rules7: true} {
 		g := newGenerator(0, time.Second)
@@ -141,8 +162,8 @@ func TestAChildThatIsTerminatedBeforeItsFirstCommitIsListed(t *testing.T) {
 		inWorld(t, s, func(w *world) {
 			w.do(act{verb: terminate, after: time.Second / 2})
 			w.pass(time.Minute)
-			if r := w.lastRun(w.program.find(child)[0]); !r.is(workflows.Terminated) || r.Advance != 0 || r.listed != want {
-				t.Errorf("rules %s: the child is %s after %d commits, and listed is %v", rules, r.Status, r.Advance, r.listed)
+			if r := w.lastRun(w.program.find(child)[0]); !r.is(workflows.Terminated) || r.listed != want {
+				t.Errorf("rules %s: the child is %s, and listed is %v", rules, r.Status, r.listed)
 			}
 		})
 	}
@@ -160,8 +181,8 @@ func TestAResetListsTheStepThatItInterrupts(t *testing.T) {
 			w.resetLater(order, workflows.KindStarted)
 			w.pass(5 * time.Minute)
 			old := w.runs[0]
-			if old.Next == 0 || old.listed != want || old.leaves(unfinished.CallInterrupted) != want {
-				t.Errorf("rules %s: the old run is %s, and listed is %v", rules, old.Status, old.listed)
+			if old.Next == 0 || old.listed != want || old.leaves(unfinished.CallOpen) != want {
+				t.Errorf("rules %s: the old run is %s, listed is %v, and it leaves %v", rules, old.Status, old.listed, old.details.Unfinished)
 			}
 		})
 	}
@@ -204,7 +225,7 @@ func TestABulkRetryDoesNotStartOverBesideALiveSpawn(t *testing.T) {
 		return []*part{g.part(spawn, wait, g.part(wire)), g.part(book), g.failing(charge)}
 	}, func(w *world) {
 		w.pass(time.Minute)
-		w.leavesOrder(func() { w.do(act{verb: retryAll, consent: consent{accept: workflows.RiskRepeat, strict: true}}) })
+		w.leavesOrder(func() { w.do(act{verb: retryAll, accept: workflows.RiskRepeat}) })
 	})
 }
 
@@ -214,7 +235,7 @@ func TestAResetAmidOrAfterARefundHasTheRiskUndone(t *testing.T) {
 			playScript(t, func(g *generator) []*part { return []*part{g.part(book), g.part(fail)} }, func(w *world) {
 				w.pass(after)
 				r := w.lastRun(w.program.parts[0])
-				w.leavesOrder(func() { w.log("reset: %v", w.resetTo(r, r.events(workflows.KindStepCompleted)[0], noRisks)) })
+				w.leavesOrder(func() { w.log("reset: %v", w.resetTo(r, r.events(workflows.KindStepCompleted)[0], 0)) })
 			})
 		})
 	}
@@ -239,7 +260,7 @@ func TestCancelingOneCopyOfASpawnLeavesTheOtherCopyFreeToRetry(t *testing.T) {
 	playScript(t, func(g *generator) []*part { return []*part{g.part(spawn, g.failing(charge))} }, func(w *world) {
 		w.resetLater(order, workflows.KindStarted)
 		w.do(act{verb: cancel, after: time.Second})
-		w.do(act{verb: retry, after: time.Minute, consent: noRisks})
+		w.do(act{verb: retry, after: time.Minute})
 	})
 }
 
@@ -249,13 +270,27 @@ func TestAResetToAnEarlierFailureNamesTheAtMostOnceAttemptThatItDiscards(t *test
 		p.fault = refused
 		return []*part{p}
 	}, func(w *world) {
-		repeat := act{verb: retryAll, after: time.Minute, consent: consent{accept: workflows.RiskRepeat, strict: true}}
+		repeat := act{verb: retryAll, after: time.Minute, accept: workflows.RiskRepeat}
 		w.do(act{verb: endOutage, after: time.Minute})
 		w.do(repeat)
 		w.pass(time.Second)
 		r := w.lastRun(w.program.parts[0])
-		w.must(w.resetTo(r, r.events(workflows.KindStepFailed)[0], noRisks))
-		w.do(repeat)
+		if err := w.resetTo(r, r.events(workflows.KindStepFailed)[0], 0); !strings.HasSuffix(fmt.Sprint(err), "--repeat wire1") {
+			t.Errorf("got %v, want a refusal that names the step", err)
+		}
+	})
+}
+
+func TestAResetToAnEarlierFailureListsTheSuccessThatItDiscards(t *testing.T) {
+	playScript(t, func(g *generator) []*part {
+		p := g.part(book)
+		p.fault = refused
+		return []*part{p}
+	}, func(w *world) {
+		w.unasked, w.rules = true, rules7
+		w.do(act{verb: endOutage, after: time.Minute})
+		w.do(act{verb: retry})
+		w.resetLater(order, workflows.KindStepFailed)
 	})
 }
 
@@ -264,7 +299,7 @@ func TestAResetWarnsOfARunningRefundWhoseResultARestoreHasLost(t *testing.T) {
 		w.do(act{verb: restore, after: 26 * time.Second}) // The backup is taken at 13 s, during the refund.
 		w.pass(3 * time.Second)
 		r := w.lastRun(w.program.parts[0])
-		w.must(w.resetTo(r, r.events(workflows.KindStepCompleted)[0], noRisks))
+		w.must(w.resetTo(r, r.events(workflows.KindStepCompleted)[0], 0))
 	})
 }
 
@@ -290,7 +325,7 @@ func TestARetryDoesNotRepeatTheWorkOfADroppedRequest(t *testing.T) {
 				quote.takes, pause.takes = 10*time.Second, time.Second
 				return []*part{g.part(joinCancel, quote, g.part(child, pause, g.part(fail)))}
 			}, func(w *world) {
-				w.do(act{verb: retryAll, after: after, consent: noRisks})
+				w.do(act{verb: retryAll, after: after})
 			})
 		})
 	}

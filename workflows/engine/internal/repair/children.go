@@ -3,7 +3,6 @@ package repair
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
@@ -38,12 +37,20 @@ func (p *planner) continueChild(parent *rows.Run, open *openWork, o *operation) 
 	}
 	k := runop.KeptWork{Mode: runop.KeptAsIs, OnClose: closePolicyOf(o)}
 	// undone is true if the child was canceled in connection with the failure, and so may have cleaned up.
-	undone := !o.canceled && (o.givenUp || o.failed || runop.CancelsOnClose(k.OnClose)) && child.Is(rows.FlagCanceling)
+	wasCanceled := child.Is(rows.FlagCanceling) || child.Status == rows.StatusCanceled // a reset keeps a cancel without the flag
+	undone := !o.canceled && (o.givenUp || o.failed || runop.CancelsOnClose(k.OnClose)) && wasCanceled
 	undone = undone || !o.canceled && (o.givenUp || o.failed) && child.Marked(rows.MarkOverdue) // its timeout has canceled it
 	closed := child.Status == rows.StatusTerminated && jsonread.TextIn(end.Failure, "message") == history.ParentEnded
-	// One outage can fail many children, but the parent ends at the first failure. Retry the other children with the
-	// same type of error too, or each would fail the parent again.
-	retried := o.failed || child.Status == rows.StatusFailed && !o.canceled && p.ask.Step == "" && open.forgets(jsonread.TextIn(end.Failure, "type"))
+	// One outage can fail many children, with any error, but the parent ends at the first failure. Retry the others too,
+	// or each would fail the parent again. A child that has compensated can only start over, so it needs the same error.
+	retried := o.failed
+	if !retried && child.Status == rows.StatusFailed && !o.canceled && p.ask.Step == "" {
+		n, err := p.ending(child, 0)
+		if err != nil {
+			return k, err
+		}
+		retried = !n.compensated && n.quiet < len(n.failures) || open.forgets(jsonread.TextIn(end.Failure, "type"))
+	}
 	switch {
 	case child.Status == rows.StatusRunning && !undone:
 		k.Child = child.First
@@ -80,7 +87,7 @@ func (p *planner) retryChild(parent *rows.Run, open *openWork, o *operation, chi
 	cut := n.last
 	if n.uncanceled {
 		cut = n.cancel.before
-		causes = slices.DeleteFunc(slices.Clone(n.failures), func(f failedWork) bool { return f.revision <= cut })
+		causes = n.failuresAroundCancel()
 	} else if child.Status == rows.StatusFailed {
 		if causes, cut, err = p.chooseOrCutCleanup(child, n, ""); err != nil {
 			return k, err
@@ -89,6 +96,8 @@ func (p *planner) retryChild(parent *rows.Run, open *openWork, o *operation, chi
 		case cut != 0:
 		case n.compensated:
 			return p.restartChild(parent, open, o, child, "has compensated")
+		case p.differs(child):
+			return k, nil
 		case len(doubtful) > 0 && p.ask.Accept&workflows.RiskRepeat != 0 && len(p.ask.Results) == 0 && !p.verdicts[child.Number].unheard:
 			return p.restartChild(parent, open, o, child, "did more work after its failure")
 		case len(doubtful) > 0:

@@ -35,6 +35,9 @@ type ending struct {
 	more        string         // the last new work that followed a failure
 	err         string         // the type of the run's error
 
+	// mark is the last marker replayrules.ChangeCleanup, and beforeMark is the event before it that a replay reads.
+	mark, beforeMark event.Revision
+
 	begun, compensated bool
 	// stopping is true if the run has begun to stop its branches since the last failure.
 	stopping bool
@@ -88,7 +91,10 @@ func (n *ending) add(revision event.Revision, e *event.Event) error {
 		n.cuts = append(n.cuts, n.last)
 	case workflows.KindTimerCanceled, workflows.KindRequestDropped, workflows.KindEventDropped, workflows.KindPermitDropped,
 		workflows.KindAttributesSet, workflows.KindVersionMarked:
-		n.stopping = n.stopping || kind == workflows.KindVersionMarked && jsonread.TextIn(e.Data, "change") == replayrules.ChangeCleanup
+		if kind == workflows.KindVersionMarked && jsonread.TextIn(e.Data, "change") == replayrules.ChangeCleanup {
+			n.stopping = true
+			n.mark, n.beforeMark = revision, n.last
+		}
 		n.cuts = append(n.cuts, n.last)
 	case workflows.KindCalled, workflows.KindIDsRecorded:
 	case workflows.KindCallDropped:

@@ -65,10 +65,12 @@ type operation struct {
 	canceled bool   // the child was canceled in the kept part of the history
 	givenUp  bool   // the child was canceled in the discarded part
 
-	succeeded bool
-	refused   bool           // a child that could not be started
-	cancelAt  event.Position // where the code first asked a child to end
-	run       uint64         // the number of the independent run that the operation started
+	beganKept    bool // the operation began in the part of the history that is kept
+	succeeded    bool
+	losesSuccess bool           // the kept part of the history ends with its failure, but it succeeded in the discarded part
+	refused      bool           // a child that could not be started
+	cancelAt     event.Position // where the code first asked a child to end
+	run          uint64         // the number of the independent run that the operation started
 }
 
 func (o *operation) String() string { return o.sort + " " + o.name }
@@ -82,6 +84,7 @@ type openWork struct {
 	cut       event.Revision
 	forgotten map[event.Revision]bool
 	ops       map[uint64]*operation
+	stored    storedIDs
 	later     []rows.Entry // the results, updates and cancel request in the discarded part of the history
 	canceling bool
 	continues uint64 // the number of this run's predecessor in a continue-as-new, or 0
@@ -94,6 +97,7 @@ func readOpenWork(v *core.View, r *rows.Run, cut event.Revision, forgotten map[e
 	w := &openWork{cut: cut, forgotten: forgotten, ops: map[uint64]*operation{}, attributes: map[string][]byte{}, changed: map[string][]byte{}}
 	return w, history.EachRecord(v, r, func(at *log.Record, e *event.Event) error {
 		w.add(at, strings.TrimPrefix(e.Type, workflows.HistoryPrefix), e.Data)
+		w.stored.add(e)
 		return nil
 	})
 }
@@ -133,7 +137,8 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 		if jsonread.Member(data, "retry").Kind == 0 && kept {
 			for _, o := range w.ops {
 				if !o.failed { // The reset did not repeat an operation whose failure it kept.
-					o.position, o.unknown = 0, false
+					o.position = 0
+					o.unknown = o.unknown && o.closed // a step that has ended in doubt stays in doubt
 				}
 			}
 		}
@@ -183,6 +188,7 @@ func (w *openWork) addOpening(at *log.Record, kind string, data []byte) {
 	o := w.operation(openings[kind], data)
 	if o.position == 0 {
 		o.data, o.position, o.time = rows.Clone(data), at.Position, time.Unix(0, at.Stamp)
+		o.beganKept = at.Revision <= w.cut
 	}
 	o.closed, o.failed = false, false
 	if kind == workflows.KindStepStarted {
@@ -201,11 +207,14 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	}
 	o.running = false
 	o.succeeded = o.succeeded || kind == workflows.KindStepCompleted || kind == workflows.KindStepResolved && r.ErrorType == ""
+	o.losesSuccess = o.losesSuccess || o.closed && at.Revision > w.cut && (kind == workflows.KindStepCompleted || kind == workflows.KindChildCompleted)
 	o.refused = kind == workflows.KindChildFailed && slices.Contains(refusalsOfStart, r.ErrorType)
 	if o.sort == sortSpawn {
 		o.run = jsonread.NumberOf(data, "run")
 	}
-	o.unknown = o.unknown && kind == workflows.KindStepFailed && leavesDoubt(r.ErrorType)
+	// An error that a person has set does not say what the step has done.
+	byPerson := kind == workflows.KindStepResolved && r.ErrorType != "" && jsonread.Member(data, "kept").Kind == 0
+	o.unknown = o.unknown && (byPerson || leavesDoubt(r.ErrorType))
 	switch {
 	case o.closed, o.settled:
 	case r.Retries, r.Blocks, kind == workflows.KindTimerFired && o.sort != sortTimer: // another attempt follows
@@ -216,6 +225,7 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	case kind == workflows.KindStepCompleted, kind == workflows.KindStepFailed:
 		var kept jsonwrite.Object
 		kept.Number("seq", o.seq).String("name", o.name).JSON("result", jsonread.Member(data, "result").Raw).JSON("error", jsonread.Member(data, "error").Raw)
+		kept.Number("revision", uint64(at.Revision)) // the step's output stays, although the retry cuts this event off
 		w.settle(o, at.Stamp, workflows.KindStepResolved, kept.JSON("kept", []byte("true")).Done())
 	case isFailure(kind, &r, data) && (o.givenUp || o.sort == sortRequest || kind == workflows.KindPermitRefused):
 		// The code will ask for this operation again.

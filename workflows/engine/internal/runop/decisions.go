@@ -2,6 +2,7 @@ package runop
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -9,16 +10,22 @@ import (
 
 // Decisions protects a retry or reset against an outdated plan. It records whether the run was dismissed or canceled
 // when the plan was made. The state machine refuses the plan if that has changed. Decisions also says what happens to
-// the run's updates.
+// the run's updates and to its unfinished work.
 //
 // It is encoded in ResetRun.decisions. The protobuf fields are:
 //
-//	1 always true | 2 dismissed | 3 canceling | 4 repeated reopened | 5 repeated dropped | 6 older
+//	1 always true | 2 dismissed | 3 canceling | 4 repeated reopened | 5 repeated dropped | 6 older |
+//	7 only compensations | 8 repeated open wait: 1 seq, 3 value
 type Decisions struct {
 	Dismissed, Canceling bool
 	Older                bool     // the person accepts that the id has had later runs
 	Reopened             []string // ids of updates that the new run answers again
 	Dropped              []string // ids of updates that the new run does not have
+	// OnlyCompensations says that a reset discards no call except compensations. It needs feature.UnfinishedStays.
+	OnlyCompensations bool
+	// OpenWaits has the waits for events that a reset asks for again. Each keeps the position in its field Value. It needs
+	// feature.ResetKeepsWaits.
+	OpenWaits []KeptWork
 }
 
 func (d *Decisions) encode() []byte {
@@ -32,7 +39,10 @@ func (d *Decisions) encode() []byte {
 	for _, id := range d.Dropped {
 		b = wire.AppendBytes(b, 5, id)
 	}
-	return wire.AppendBool(b, 6, d.Older)
+	for _, k := range d.OpenWaits {
+		b = wire.AppendMessage(b, 8, wire.AppendUint(wire.AppendUint(nil, 1, k.Seq), 3, k.Value))
+	}
+	return wire.AppendBool(wire.AppendBool(b, 6, d.Older), 7, d.OnlyCompensations)
 }
 
 // Check refuses a retry or reset if the run was dismissed or canceled after the node had planned it. The node then
@@ -42,6 +52,25 @@ func (d *Decisions) Check(r *rows.Run) error {
 		return event.Errorf(event.CodeRevisionConflict, "run %s was dismissed or canceled since its repair was planned", r.Name())
 	}
 	return nil
+}
+
+// LevelOfReset returns the feature level that a retry or reset needs. It includes the retries of children.
+func LevelOfReset(o Reset) uint32 {
+	if o.Decisions != nil && o.Decisions.OnlyCompensations {
+		return feature.UnfinishedStays
+	}
+	if o.Decisions != nil && len(o.Decisions.OpenWaits) > 0 {
+		return feature.ResetKeepsWaits
+	}
+	level := uint32(feature.First)
+	if o.Retry != nil {
+		for _, work := range o.Retry.Work {
+			if work.Retry != nil {
+				level = max(level, LevelOfReset(*work.Retry))
+			}
+		}
+	}
+	return level
 }
 
 func decodeDecisions(field *wire.Fields) *Decisions {
@@ -62,12 +91,21 @@ func decodeDecisions(field *wire.Fields) *Decisions {
 			d.Dropped = append(d.Dropped, string(f.Bytes))
 		case f.Number == 6:
 			f.SetBool(&d.Older)
+		case f.Number == 7:
+			f.SetBool(&d.OnlyCompensations)
+		case f.Number == 8 && f.WantBytes():
+			k, err := decodeKept(f.Bytes, limits.MaxAncestors)
+			f.Fail(err)
+			d.OpenWaits = append(d.OpenWaits, k)
 		default:
 			f.Unknown()
 		}
 	}
 	if len(d.Reopened)+len(d.Dropped) > limits.MaxEvents {
 		f.Failf("decisions: has more updates than a run can have")
+	}
+	if len(d.OpenWaits) > limits.MaxOpen {
+		f.Failf("decisions: has more waits than a run can have")
 	}
 	field.Fail(f.Err())
 	return d
