@@ -26,7 +26,8 @@ type DeadLetter struct {
 	// Event is nil if retention has deleted the event, or if the caller may not read it.
 	Event *event.Recorded
 	// Stamp is when the event became a dead letter.
-	Stamp    time.Time
+	Stamp time.Time
+	// Attempts have no reasons if the event is deleted, because a reason may quote its event.
 	Attempts []Attempt
 	// Hidden says that the event exists, but the caller may not read its stream.
 	Hidden bool

@@ -110,7 +110,10 @@ func firstPending(v *core.View, generation uint64, limit int) (list []PendingEve
 		e := PendingEvent{Position: it.Position, Attempts: it.Failures.Count, Due: it.Due}
 		if all := it.Failures.All(); len(all) > 0 {
 			last := all[len(all)-1]
-			e.Last = Attempt{Stamp: last.Stamp, Reason: last.Reason}
+			e.Last.Stamp = last.Stamp
+			if hasEvent(v, it.Position) {
+				e.Last.Reason = last.Reason
+			}
 		}
 		list = append(list, e)
 	}

@@ -19,7 +19,7 @@ type Info struct {
 	// BlockingKey is the ordering key of the oldest pending event.
 	BlockingKey string
 	// LastFailure is the latest failed attempt among the pending events and the last dead letter. LastFailed is the
-	// position of the event that failed, or 0 if there is none.
+	// position of the event that failed, or 0 if there is none or that event is deleted.
 	LastFailure Attempt
 	LastFailed  event.Position
 
@@ -79,6 +79,9 @@ func (r *Router) describe(v *core.View, s Subscription) (Info, error) {
 	if err == nil {
 		err = info.addLastDead(v)
 	}
+	if err == nil && info.LastFailed != 0 && !hasEvent(v, info.LastFailed) {
+		info.LastFailure, info.LastFailed = Attempt{}, 0
+	}
 	if err != nil {
 		return info, err
 	}
@@ -95,6 +98,12 @@ func (r *Router) describe(v *core.View, s Subscription) (Info, error) {
 	h, err := event.ScanHeader(rec.Event)
 	info.OldestStamp, info.BlockingKey = rec.Stamp, string(subconfig.ParseOrderKey(s.Config.OrderingKey).Of(&rec, &h))
 	return info, err
+}
+
+// hasEvent reports whether an event can be read. The reason of a failure may quote its event, so it is shown only then.
+func hasEvent(v *core.View, p event.Position) bool {
+	_, err := v.Journal().Get(p)
+	return err == nil
 }
 
 func (i *Info) addPending(v *core.View) error {

@@ -14,21 +14,21 @@ import (
 	"github.com/edri-io/edri/router/internal/rows"
 )
 
-// Purging a request also purges its responses, and the events that report it as a dead letter. These events are in
-// other streams, which many requests share. The state machine cannot read the journal, so the node that receives the
-// purge searches for them.
+// Purging an event also purges the events that report it as a dead letter, because their reasons may quote it. Purging a
+// request purges its responses too. These events are in other, shared streams.
+// The state machine cannot read the journal, so the node that receives the purge searches for them.
 
 // maxPurged is how many positions one operation purges.
 const maxPurged = 1000
 
 // Dependents implements core.StateMachine.Dependents. It returns the operations that purge the responses and
-// dead-letter reports of a stream's requests.
+// dead-letter reports of a stream's events.
 func Dependents(v *core.View, stream string, through event.Position) (list []core.Leftover, err error) {
 	s, err := searchAnswers(v, log.Query{Stream: stream, To: through})
-	if err != nil || len(s.requests) == 0 {
+	if err != nil || len(s.events) == 0 {
 		return nil, err
 	}
-	if err := s.each(log.Query{Types: []string{rows.DeadType}, From: s.first}, s.addDeadLetter); err != nil {
+	if err := s.each(log.Query{Types: []string{rows.DeadType}, From: s.events[0]}, s.addDeadLetter); err != nil {
 		return nil, err
 	}
 	// Purge the requests last. If the node stops halfway, the next purge uses them to find the remaining events.
@@ -52,11 +52,12 @@ func Dependents(v *core.View, stream string, through event.Position) (list []cor
 	return list, nil
 }
 
-// answerSearch finds the responses and dead-letter reports that belong to the requests that are being purged.
+// answerSearch finds the responses and dead-letter reports that belong to the events that are being purged.
 type answerSearch struct {
 	view    *core.View
-	journal *log.View // journal includes requests that a retention rule or an earlier purge has hidden.
-	first   event.Position
+	journal *log.View        // journal includes requests that a retention rule or an earlier purge has hidden.
+	events  []event.Position // that are being purged, in ascending order
+	first   event.Position   // of the first request
 	// The keys are the positions of the requests found so far. The value is true if the request may still get a
 	// response.
 	requests      map[event.Position]bool
@@ -72,7 +73,7 @@ func searchAnswers(v *core.View, q log.Query) (*answerSearch, error) {
 		view: v, journal: v.Journal().WithPurged(), requests: map[event.Position]bool{},
 		byCorrelation: map[string]map[string]event.Position{}, unfound: map[event.Position]string{},
 	}
-	if err := s.each(q, s.addRequest); err != nil {
+	if err := s.each(q, s.addEvent); err != nil {
 		return nil, err
 	}
 	for correlation := range s.byCorrelation {
@@ -119,7 +120,8 @@ func (s *answerSearch) each(q log.Query, f func(*log.Record, *event.Header) erro
 	return r.Err()
 }
 
-func (s *answerSearch) addRequest(rec *log.Record, h *event.Header) error {
+func (s *answerSearch) addEvent(rec *log.Record, h *event.Header) error {
+	s.events = append(s.events, rec.Position)
 	if string(h.Kind) != event.KindRequest {
 		return nil
 	}
@@ -172,9 +174,9 @@ func (s *answerSearch) addDeadLetter(rec *log.Record, h *event.Header) error {
 	var letter struct {
 		Position uint64 `json:",string"`
 	}
-	// If decoding fails, this is an old event from a client, and it refers to no request.
+	// If decoding fails, this is an old event from a client, and it refers to no event.
 	_ = json.Unmarshal(h.Data, &letter)
-	if _, ok := s.requests[event.Position(letter.Position)]; ok {
+	if _, ok := slices.BinarySearch(s.events, event.Position(letter.Position)); ok {
 		s.add(rec)
 	}
 	return nil

@@ -92,11 +92,14 @@ func listDead(ctx context.Context, s *backend.Service, request *edriv1.ListDeadR
 			break
 		}
 		m := &edriv1.DeadLetter{Position: uint64(l.Position), Stamp: l.Stamp}
-		for _, a := range l.Attempts {
-			m.Attempts = append(m.Attempts, &edriv1.Attempt{Stamp: a.Stamp, Reason: a.Reason})
-		}
 		if m.Event, err = reading.RecordedMessage(v, l.Position); err != nil {
 			return nil, err
+		}
+		for _, a := range l.Attempts {
+			if m.Event == nil {
+				a.Reason = "" // it may quote the deleted event
+			}
+			m.Attempts = append(m.Attempts, &edriv1.Attempt{Stamp: a.Stamp, Reason: a.Reason})
 		}
 		if m.Event != nil && hides != nil && hides(m.Event.Stream) {
 			m.Event, m.Hidden = nil, true
