@@ -3,6 +3,9 @@ package client
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/encode"
 	"github.com/edri-io/edri/client/internal/rpcerr"
@@ -69,7 +72,10 @@ type OpResult struct {
 	// if this start created the run.
 	Run     uint64
 	Started bool
-	Err     *event.Error
+	// Fired is the result of a TriggerOp, and Backfill is the batch number of a BackfillOp.
+	Fired    Fired
+	Backfill uint64
+	Err      *event.Error
 
 	warning    string        // the cluster's warning about the start of a run
 	timeLeft   time.Duration // time until the deadline of a request that a linked cluster has claimed
@@ -107,6 +113,14 @@ func newResult(r *wire.CommitResult) (Result, error) {
 		result.Results[i].timeLeft, result.Results[i].call = time.Duration(op.TimeLeft), op.Call
 		result.Results[i].bulkRepair = op.BulkRepair
 		result.Results[i].warning = op.Warning
+		result.Results[i].Backfill = op.Backfill
+		if op.Fired != nil {
+			var m edriv1.ScheduleFired
+			if err := proto.Unmarshal(op.Fired, &m); err != nil {
+				return result, err
+			}
+			result.Results[i].Fired = newFired(&m)
+		}
 		if op.Transaction != nil {
 			var err error
 			if result.Results[i].Txn, err = newKeyTxnResult(op.Transaction); err != nil {

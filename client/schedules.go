@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
@@ -145,7 +146,21 @@ func (c *Client) Trigger(ctx context.Context, name string) (f Fired, err error) 
 	if err != nil {
 		return Fired{}, err
 	}
-	return Fired{ID: response.Id, Position: event.Position(response.Position), Reason: response.Reason}, nil
+	return newFired(response), nil
+}
+
+func newFired(m *edriv1.ScheduleFired) Fired {
+	return Fired{ID: m.Id, Position: event.Position(m.Position), Reason: m.Reason}
+}
+
+// TriggerOp returns Trigger as an operation of a commit. After a OnceOp, it is safe to repeat.
+func TriggerOp(name string) Op {
+	return keyOp(ops.TriggerSchedule, &edriv1.TriggerSchedule{Name: name})
+}
+
+// BackfillOp returns Backfill as an operation of a commit. After a OnceOp, it is safe to repeat.
+func BackfillOp(name string, from, to time.Time) Op {
+	return keyOp(ops.BackfillSchedule, &edriv1.BackfillSchedule{Name: name, From: nanoseconds(from), To: nanoseconds(to)})
 }
 
 // Backfill begins to fire a schedule for its past times in the inclusive range [from, to]. It returns the backfill's

@@ -21,6 +21,8 @@ const (
 	opRunStarted       protowire.Number = 41
 	opRunChanged       protowire.Number = 42
 	opRunAdvanced      protowire.Number = 43
+	opScheduleFired    protowire.Number = 31
+	opBackfillBegun    protowire.Number = 32
 	opBulkStarted      protowire.Number = 193
 )
 
@@ -54,6 +56,10 @@ type OpResult struct {
 	Call string
 	// BulkRepair is the number of a BulkRepairStarted.
 	BulkRepair uint64
+	// Backfill is the batch of a BackfillBegun.
+	Backfill uint64
+	// Fired is the encoded ScheduleFired, nil where there is none.
+	Fired []byte
 	// Transaction is the encoded KeyTransactionDone, nil where there is none.
 	Transaction []byte
 	// Error is the encoded Error, nil where the operation succeeded.
@@ -109,6 +115,10 @@ func (o *OpResult) decode(b []byte) error {
 			err = o.decodeVarints(m, &o.Position, nil, nil)
 		} else if m, ok := f.Bytes(opBulkStarted); ok {
 			err = o.decodeVarints(m, &o.BulkRepair, nil, nil)
+		} else if m, ok := f.Bytes(opBackfillBegun); ok {
+			err = o.decodeVarints(m, &o.Backfill, nil, nil)
+		} else if m, ok := f.Bytes(opScheduleFired); ok {
+			o.Fired = present(m)
 		} else if m, ok := f.Bytes(opTransactionDone); ok {
 			o.Transaction = present(m)
 		} else if m, ok := f.Bytes(opError); ok {
