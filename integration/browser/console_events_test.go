@@ -80,7 +80,7 @@ func searchEvents(t *testing.T, tab *consoleTab) {
 		t.Errorf("the download has %d lines, want 60", got)
 	}
 	tab.visit("events?since=" + url.QueryEscape(hostileName))
-	tab.awaitText(".problem", "invalid")
+	tab.awaitText(".problem", "not valid")
 	tab.checkClean("bad-search")
 }
 

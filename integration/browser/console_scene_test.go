@@ -201,7 +201,7 @@ func (u sceneUser) useRuns() {
 	change("runs.resume", "Resumed waiting-2", "[value^='waiting-2/']")
 	paused("waiting-2", false)
 	paused("waiting-3", true)
-	change("runs.cancel", "Canceled waiting-2", "[value^='waiting-2/']")
+	change("runs.cancel", "Requested the cancellation of waiting-2", "[value^='waiting-2/']")
 	u.ends("waiting-2", workflows.Canceled, "")
 	change("runs.terminate", "Terminated 1 run. 1 did not need it", "[data-all]")
 	u.ends("waiting-3", workflows.Terminated, "")
@@ -247,7 +247,7 @@ func (u sceneUser) useKeys() {
 	u.tab.fill("#dialog", "value", "1")
 	_, err := stock.Put(u.ctx, "desk", []byte("2"), client.PutOptions{})
 	must(u.t, err)
-	u.says(u.tab.confirm(), "revision_conflict")
+	u.says(u.tab.confirm(), "does not fit the present state")
 	has("desk", "2")
 	u.tab.open("key?bucket=stock&key=desk")
 	u.act("", "key.delete", "Deleted desk")
@@ -266,8 +266,8 @@ func (u sceneUser) useSchedules() {
 	_, err := chromedp.Call(u.tab.ctx, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "Asia/Tokyo"})
 	must(u.t, err)
 	u.tab.open("schedule?name=report")
-	u.tab.awaitText("#next tbody td", ":00:00 IST")
-	u.tab.awaitText("#next tbody td + td", ":30:00") // 3.5 hours later
+	u.tab.awaitText("#next tbody td", ":00:00+05:30")
+	u.tab.awaitText("#next tbody td + td", ":30:00+09:00") // 3.5 hours later
 	u.act("", "schedule.pause", "is paused")
 	is("report", "it is paused", func(s client.Schedule) bool { return s.Paused })
 	u.act("", "schedule.trigger", "Triggered report: position")

@@ -34,7 +34,7 @@ type consolePage struct {
 // consolePages is filled in init, by a file for each page.
 var consolePages []consolePage
 
-// consoleCluster is three nodes that are open to everybody.
+// consoleCluster has nodes that are open to everybody.
 type consoleCluster struct {
 	nodes  *cluster.Cluster
 	client *client.Client
@@ -49,7 +49,12 @@ func must(t *testing.T, err error) {
 
 func startConsoleCluster(t *testing.T) *consoleCluster {
 	t.Helper()
-	nodes, err := cluster.Start(t.Context(), cluster.Config{Dir: t.TempDir(), Binaries: programs})
+	return startConsoleNodes(t, 3)
+}
+
+func startConsoleNodes(t *testing.T, count int) *consoleCluster {
+	t.Helper()
+	nodes, err := cluster.Start(t.Context(), cluster.Config{Dir: t.TempDir(), Binaries: programs, Nodes: count})
 	must(t, err)
 	t.Cleanup(func() { _ = nodes.Close() })
 	must(t, nodes.WaitReady(t.Context()))

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -146,7 +147,7 @@ func (v *visit) action(w http.ResponseWriter) (action, url.Values, error) {
 	if err := r.ParseForm(); err != nil {
 		return act, nil, event.Errorf(event.CodeInvalid, "read the form: %v", err)
 	}
-	return act, r.Form, nil
+	return act, withPlainQuantities(r.Form), nil
 }
 
 func (act action) command(a url.Values) string {
@@ -229,15 +230,16 @@ func (h *Handler) serveAction(w http.ResponseWriter, r *http.Request) {
 	v, end := h.newVisit(r.WithContext(context.WithoutCancel(r.Context())), tokenOf(r), actionTimeout)
 	defer end()
 	act, a, err := v.action(w)
-	if v.once = a.Get("once"); err == nil && (v.once == "" || len(v.once) > 64) {
+	if id := a.Get("once"); err == nil && (id == "" || len(id) > 64) {
 		err = event.Errorf(event.CodeInvalid, "the form needs the field once, an id of at most 64 bytes")
 	}
 	if err != nil {
 		h.writeProblem(w, r, err)
 		return
 	}
+	v.once = keyOf(act.Name, a)
 	a.Del("once")
-	h.clicks.once(click{v.user.Principal, act.Name, v.once}, func() answer {
+	h.clicks.once(click{v.user.Principal, v.once}, func() answer {
 		done, err := act.run(v, a)
 		if err != nil {
 			return h.problemAnswer(err)
@@ -261,7 +263,7 @@ func (act action) run(v *visit, a url.Values) (outcome, error) {
 		if err != nil {
 			return outcome{}, err
 		}
-		if typed := a.Get("retype"); typed != d.Retype && typed != visible(d.Retype) {
+		if typed, name := strings.TrimSpace(a.Get("retype")), strings.TrimSpace(d.Retype); typed != name && typed != visible(name) {
 			return outcome{}, event.Errorf(event.CodeInvalid, "type %s to confirm", d.Retype)
 		}
 	}

@@ -305,7 +305,7 @@ func appendCommand(a url.Values) string {
 }
 
 func doAppend(v *visit, a url.Values) (outcome, error) {
-	// With the click's id, the cluster also knows a repeat that reaches another node.
+	// With the action's key as its id, the cluster also knows a repeat that reaches another node.
 	e := event.Event{ID: v.once, Type: a.Get("type"), Subject: a.Get("subject"), Source: cmp.Or(a.Get("source"), consoleSource)}
 	if data := strings.TrimSpace(a.Get("data")); data != "" {
 		if err := json.Unmarshal([]byte(data), new(json.RawMessage)); err != nil {

@@ -3,6 +3,7 @@ package console
 import (
 	"errors"
 	"net/url"
+	"slices"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/ui/explain"
@@ -35,7 +36,7 @@ func (ch runChange) askBulk(v *visit, a url.Values) (d dialog, _ error) {
 	}
 	if b.Dismiss {
 		d.Text = ch.text + " " + d.Text
-		err = d.warnOfUnfinished(v, p.Unfinished)
+		err = d.warnOfUnfinished(v, p.Unfinished, explain.DismissalLeavesWork)
 	} else {
 		err = d.showRetries(v, b, p)
 	}
@@ -64,25 +65,39 @@ func (d *dialog) showRetries(v *visit, b workflows.BulkRepair, p workflows.BulkP
 	return err
 }
 
-// warnOfUnfinished names the work that a dismissal would leave undone.
-func (d *dialog) warnOfUnfinished(v *visit, list []workflows.Unfinished) (err error) {
+// warnOfUnfinished names the work that a change would leave undone.
+func (d *dialog) warnOfUnfinished(v *visit, list []workflows.Unfinished, conclusion string) (err error) {
 	if len(list) == 0 {
 		return nil
 	}
 	d.Harmful = true
-	d.Body, err = v.fragment("repair-preview", repairPreview{Facts: explain.UnfinishedFacts(list), Conclusion: explain.DismissalLeavesWork})
+	d.Body, err = v.fragment("repair-preview", repairPreview{Facts: explain.UnfinishedFacts(list), Conclusion: conclusion})
 	return err
 }
 
-// previewDismissal names the work that some runs have left undone.
-func previewDismissal(v *visit, ids []client.RunID, d *dialog) error {
+// leavesWork reports whether the change may leave work undone, such as a refund.
+func (ch runChange) leavesWork() bool { return ch.verb == "dismiss" || ch.verb == "terminate" }
+
+// warnOfWorkLeft is warnOfUnfinished for the runs that the change affects: open runs for a termination, and ended runs
+// for a dismissal.
+func (ch runChange) warnOfWorkLeft(v *visit, runs []client.Run, d *dialog) error {
+	terminates, conclusion := ch.verb == "terminate", explain.DismissalLeavesWork
+	if terminates {
+		conclusion = "A termination leaves this work undone. To let the code finish it, cancel instead."
+	}
+	runs = slices.DeleteFunc(runs, func(r client.Run) bool { return (r.Status == workflows.Running) != terminates })
+	return d.warnOfUnfinished(v, explain.CountUnfinished(runs), conclusion)
+}
+
+// previewUnfinished is warnOfWorkLeft for runs that are not read yet.
+func (ch runChange) previewUnfinished(v *visit, ids []client.RunID, d *dialog) error {
 	var runs []client.Run
 	for _, id := range ids {
-		if r, err := v.client.Run(v.ctx, id, client.Linearizable); err == nil { // the dismissal reports a run that is gone
+		if r, err := v.client.Run(v.ctx, id, client.Linearizable); err == nil { // the change reports a run that is gone
 			runs = append(runs, r)
 		}
 	}
-	return errors.Join(v.ctx.Err(), d.warnOfUnfinished(v, explain.CountUnfinished(runs)))
+	return errors.Join(v.ctx.Err(), ch.warnOfWorkLeft(v, runs, d))
 }
 
 // offerSkipped asks about the risks that the last retry of the same group has accepted, or has skipped runs for. It

@@ -79,6 +79,21 @@ func (v *visit) find(text string) (found []match, failure error) {
 	try("stream", text, link("events", "stream", text), func() error { return errorOf(c.Stream(ctx, text, client.ReadOptions{Consistency: client.AllowStale})) })
 	try("subscription", text, link("subscription", "name", text), func() error { return errorOf(c.Subscription(ctx, text, client.AllowStale)) })
 	try("schedule", text, link("schedule", "name", text), func() error { return errorOf(c.Schedule(ctx, text, client.AllowStale)) })
+	try("type", text, link("type", "name", text), func() error { return errorOf(c.EventType(ctx, text, 0)) })
+	for _, by := range []struct {
+		kind, filter string
+		query        client.Query
+	}{
+		{"events of type", "type", client.Query{Type: text}},
+		// The events of runs and keys repeat their names, which would make each of them ambiguous.
+		{"subject", "subject", client.Query{Subject: text, HideOwn: true}},
+		{"correlation", "correlation", client.Query{Correlation: text, HideOwn: true}},
+	} {
+		try(by.kind, text, link("events", by.filter, text), func() error { return v.hasEvents(by.query) })
+	}
+	if bucket, name, both := strings.Cut(text, " / "); both { // as in the heading of a key's page
+		key(bucket, name)
+	}
 	if bucket, name, both := strings.Cut(text, "/"); both {
 		key(bucket, name)
 	}
@@ -87,6 +102,16 @@ func (v *visit) find(text string) (found []match, failure error) {
 		key(b.Name, text)
 	}
 	return found, failure
+}
+
+// hasEvents returns not_found unless an event matches a query.
+func (v *visit) hasEvents(q client.Query) error {
+	q.Reverse = true
+	found, err := v.searchEvents(q, 1, eventsSearched)
+	if err == nil && len(found.Rows) == 0 {
+		return event.Errorf(event.CodeNotFound, "no event matches")
+	}
+	return err
 }
 
 func errorOf[T any](_ T, err error) error { return err }

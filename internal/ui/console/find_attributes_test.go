@@ -34,5 +34,5 @@ func TestRunsAreFoundByAnAttributeAndByAPlainID(t *testing.T) {
 	for filter, want := range map[string]string{"o-1": "o-1", fmt.Sprint(" o-2/", h.run("o-2").Number): "o-2", "invoice=9003": "o-3", "o": ""} {
 		h.expectRows(h.get("runs?type=order&filter="+url.QueryEscape(filter)), `o-\d+`, want)
 	}
-	h.expect(h.get("runs?filter=status+failed"), http.StatusOK, "invalid")
+	h.expect(h.get("runs?filter=status+failed"), http.StatusOK, "not valid")
 }

@@ -140,7 +140,11 @@ func short(n int, text string) string {
 	return text
 }
 
-func exact(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05.000") + " UTC" }
+// exactLayout is a form that every field, filter and command reads. It drops no digit, so that a search at the time of
+// a change finds that change.
+const exactLayout = "2006-01-02 15:04:05.999999999Z07:00"
+
+func exact(t time.Time) string { return t.UTC().Format(exactLayout) }
 
 // ago shows a time relative to now, and the exact time on hover.
 func ago(t time.Time) template.HTML {

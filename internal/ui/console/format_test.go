@@ -29,7 +29,7 @@ func TestFiguresAreShort(t *testing.T) {
 	if got := ago(time.Now().Add(47 * time.Hour)); !strings.Contains(string(got), ">in 2 d<") {
 		t.Errorf("got %s", got)
 	}
-	if got := ago(time.Now().Add(-36 * time.Hour)); !strings.Contains(string(got), ` UTC">1 d ago<`) {
+	if got := ago(time.Now().Add(-36 * time.Hour)); !strings.Contains(string(got), `Z">1 d ago<`) {
 		t.Errorf("got %s", got)
 	}
 }

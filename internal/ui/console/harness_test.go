@@ -118,7 +118,7 @@ func (h *harness) send(method, path string, form url.Values) reply {
 func (h *harness) get(path string) reply {
 	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		r := h.send(http.MethodGet, path, nil)
-		again := r.Status == http.StatusServiceUnavailable || strings.Contains(r.Body, ">deadline_exceeded<") || strings.Contains(r.Body, " data-unfinished")
+		again := r.Status == http.StatusServiceUnavailable || strings.Contains(r.Body, `data-code="deadline_exceeded"`) || strings.Contains(r.Body, " data-unfinished")
 		if !again || time.Now().After(end) {
 			return r
 		}
@@ -135,7 +135,11 @@ func formOf(pairs ...string) url.Values {
 
 // do sends an action with pairs of name and value, as a new click unless they have "once".
 func (h *harness) do(action string, pairs ...string) reply {
-	return h.send(http.MethodPost, "do/"+action, formOf(append(pairs, "once", rand.Text())...))
+	form := formOf(pairs...)
+	if !form.Has("once") {
+		form.Set("once", rand.Text())
+	}
+	return h.send(http.MethodPost, "do/"+action, form)
 }
 
 // expect fails unless a reply has a status, and its text has each part.

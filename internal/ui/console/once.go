@@ -1,15 +1,51 @@
 package console
 
 import (
+	"crypto/sha256"
 	"net/http"
+	"net/url"
 	"sync"
+	"time"
+	"uuid"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
 )
+
+// keyLife is how long the cluster remembers the key of an action. A dialog may stay open over a weekend.
+const keyLife = 7 * 24 * time.Hour
+
+// keyOf returns the idempotency key of an action, as a UUID. The arguments include the id of the click or the dialog.
+// So the same input in one dialog has the same key, and corrected input has another.
+func keyOf(action string, a url.Values) string {
+	hash := sha256.Sum256([]byte(action + "?" + a.Encode()))
+	id := uuid.UUID(hash[:16])
+	id[6] = id[6]&0x0f | 0x80 // version 8, which has no prescribed content
+	id[8] = id[8]&0x3f | 0x80
+	return id.String()
+}
+
+// commitOnce commits an operation under the action's key. It has no result if an earlier request has committed it, even
+// through another node or before a restart.
+func (v *visit) commitOnce(op client.Op) (r client.OpResult, repeated bool, _ error) {
+	result, err := v.client.Commit(v.ctx, client.OnceOp(client.Once{Key: v.once, Keep: keyLife}), op)
+	if _, used := client.UsedAt(err); used {
+		return r, true, nil
+	}
+	if err != nil {
+		if violations := event.AsError(err).Violations; len(violations) == 1 {
+			return r, false, violations[0].Err // the user knows of one operation only
+		}
+		return r, false, err
+	}
+	return result.Results[1], false, nil
+}
 
 // maxClicks is how many answers are kept. The oldest is forgotten first.
 const maxClicks = 64
 
-// click identifies one use of a button or a dialog.
-type click struct{ principal, action, id string }
+// click identifies one use of a button or a dialog, with its input.
+type click struct{ principal, key string }
 
 // clicks remembers the answers to the latest actions, so that a repeat acts only once.
 type clicks struct {
@@ -20,7 +56,7 @@ type clicks struct {
 }
 
 // once calls act, unless the click is known. A repeat waits for the first answer and gets it too.
-// A failure is forgotten, so the user can correct the input and send the dialog again.
+// A failure is forgotten, so the user can send the dialog again.
 func (c *clicks) once(id click, act func() answer) answer {
 	c.mu.Lock()
 	first, known := c.answers[id]

@@ -68,9 +68,26 @@ func majorityAnswers(nodes []explain.Node) bool {
 	return 2*answered > len(nodes)
 }
 
-// MissingPermissions returns the alarms about permissions that block a workflow, subscription or schedule.
+// MissingPermissions returns the alarms about permissions that block a workflow.
 func (v *visit) MissingPermissions(kind, name string) []string {
 	return explain.MissingPermissions(v.health().Alarms, kind, name)
+}
+
+// Alarms returns the alarms that make an object red in the overview.
+func (v *visit) Alarms(kind, name string) []explain.Alarm {
+	return slices.DeleteFunc(slices.Clone(v.health().Alarms), func(a explain.Alarm) bool { return a.Kind != kind || a.Name != name })
+}
+
+// WithAlarm returns the status of an object, which is red if the object is red in the overview.
+func (v *visit) WithAlarm(kind, name string, s status) status {
+	return v.health().withAlarm(kind, name, s)
+}
+
+func (h health) withAlarm(kind, name string, s status) status {
+	if c := h.Concerns.find(kind, name); c != nil && c.Tone == "bad" && s.Tone != "bad" {
+		return status{s.Text + ", alarm", "bad"}
+	}
+	return s
 }
 
 func (v *visit) readHealth() (h health) {
@@ -134,7 +151,7 @@ func loadOverview(v *visit) (any, error) {
 		return nil, err
 	}
 	if !answered {
-		return nil, event.Errorf(event.CodeUnavailable, "no node answers: %v", h.Nodes[0].Err)
+		return nil, event.Errorf(event.CodeUnavailable, "no node answers: %s", explain.ErrorText(h.Nodes[0].Err))
 	}
 	o := overview{
 		Sentence: explain.Health(h.Nodes, len(h.Concerns)), Tone: toneOf(h), Version: status.Version,
@@ -144,7 +161,7 @@ func loadOverview(v *visit) (any, error) {
 	listed := h.Concerns[:min(len(h.Concerns), foldedConcerns)]
 	shown := min(len(listed), shownConcerns)
 	o.Concerns, o.Folded, o.Hidden = listed[:shown], listed[shown:], len(h.Concerns)-len(listed)
-	o.Subscriptions = rowsOf(h.Subscriptions[:min(len(h.Subscriptions), shownSubscriptions)], newSubscriptionState)
+	o.Subscriptions = rowsOf(h.Subscriptions[:min(len(h.Subscriptions), shownSubscriptions)], h.subscriptionState)
 	if v.May(core.Read, core.Cluster, core.PartStatus) {
 		o.Nodes = nodeRows(status, h.Nodes)
 		if status.LeaderID != "" {

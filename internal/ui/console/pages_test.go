@@ -59,7 +59,7 @@ func TestEachFilterSelectsItsEvents(t *testing.T) {
 	}
 	h.expect(h.get("events?until=1h"), http.StatusOK, "No event matches")
 	h.expect(h.get("events?until=9999-01-01T00:00&since=0001-01-01"), http.StatusOK, "order.placed")
-	h.expect(h.get("events?since=soon"), http.StatusOK, "invalid", "Correct it")
+	h.expect(h.get("events?since=soon"), http.StatusOK, "not valid", "Correct it")
 	h.expect(h.get("download/events?since=soon"), http.StatusBadRequest)
 }
 
@@ -140,7 +140,7 @@ func TestPurgeNeedsTheNameAndDeletedEventsSaySo(t *testing.T) {
 	h.append("order/1", "paid", "{}")
 	h.expect(h.get("do/streams.purge?stream=order/1"), http.StatusOK, "Type order/1 to confirm", "edri streams purge order/1 --before 3")
 	h.expect(h.get("do/streams.purge?stream=order/1&before=3&retype=order/1&once=1"), http.StatusOK, "to confirm")
-	h.expect(h.do("streams.purge", "stream", "order/1", "before", "3"), http.StatusBadRequest, "type order/1 to confirm")
+	h.expect(h.do("streams.purge", "stream", "order/1", "before", "3"), http.StatusBadRequest, "Type order/1 to confirm.")
 	h.expect(h.do("streams.purge", "stream", "order/1", "before", "x", "retype", "order/1"), http.StatusBadRequest)
 	h.expect(h.get("streams"), http.StatusOK, "order/1 2 2")
 
@@ -160,23 +160,6 @@ func TestPurgeNeedsTheNameAndDeletedEventsSaySo(t *testing.T) {
 		}
 	}
 	h.expect(h.get("events?to=1"), http.StatusOK, "No older events are left")
-}
-
-func TestRepeatsOfAClickGetTheFirstAnswer(t *testing.T) {
-	slow.Test(t)
-	t.Parallel()
-	h := open(t)
-	h.expect(h.do("events.append", "stream", "s", "type", "t", "data", "{", "once", "click"), http.StatusBadRequest, "not JSON")
-	var clicks sync.WaitGroup
-	for i := range 8 {
-		clicks.Go(func() { // with other data each, so that the cluster's own check for duplicates cannot help
-			if r := h.do("events.append", "stream", "s", "type", "t", "data", fmt.Sprint(i), "once", "click"); !strings.Contains(r.Text(), "at position 1.") {
-				t.Errorf("click %d: %s", i, r.Text())
-			}
-		})
-	}
-	clicks.Wait()
-	h.expect(h.do("events.append", "stream", "s", "type", "t"), http.StatusOK, "at position 2.")
 }
 
 func TestALargeEventMakesASmallPage(t *testing.T) {
@@ -284,7 +267,7 @@ func TestARoleIsOfferedOnlyWhatItMayDo(t *testing.T) {
 			t.Errorf("%q: status %d: %s", path, page.Status, page.Body)
 		}
 	}
-	narrow.expect(narrow.do("events.append", "stream", "order/1", "type", "t"), http.StatusForbidden, "You do not have permission", "denied")
+	narrow.expect(narrow.do("events.append", "stream", "order/1", "type", "t"), http.StatusForbidden, "You do not have permission", "lacks the right")
 	narrow.expect(narrow.do("streams.purge", "stream", "order/1", "before", "2", "retype", "order/1"), http.StatusForbidden)
 	if writer := h.as("writer"); !strings.Contains(writer.get("events").Body, "events.append") || strings.Contains(writer.get("streams").Body, "streams.purge") {
 		t.Error("a writer may append, and may not purge")

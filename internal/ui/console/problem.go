@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"net/http"
+	"regexp"
 	"strings"
 	"time"
 
@@ -59,6 +60,22 @@ var problems = map[event.Code]problem{
 	event.CodeNoSpace:       {Title: "The disks are nearly full", Remedy: "Free space, or keep fewer events.", Command: "edri retention show", status: http.StatusInsufficientStorage},
 	event.CodeQuotaExceeded: {Title: "A limit is reached", Remedy: "Delete something, or raise the limit.", status: http.StatusTooManyRequests},
 	event.CodeInternal:      {Title: "Something went wrong", Remedy: "The node's log has the details.", status: http.StatusInternalServerError},
+}
+
+func init() { functions["errorSentence"] = errorSentence }
+
+var beginsWithWord = regexp.MustCompile(`^[a-z]+:? `)
+
+// errorSentence makes a sentence of an error's message. A name at its beginning, such as order-17, keeps its case.
+func errorSentence(message string) string {
+	message = strings.TrimSpace(message)
+	if beginsWithWord.MatchString(message) {
+		message = sentence(message)
+	}
+	if strings.TrimRight(message, ".?!…") != message || message == "" {
+		return message
+	}
+	return message + "."
 }
 
 func newProblem(err error) problem {

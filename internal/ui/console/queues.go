@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -64,8 +65,12 @@ func init() {
 func addLimitsAction(name, label string, fields []field, set func(v *visit, a url.Values, l workflows.Limits, weight int) error) {
 	addAction(action{
 		Name: name, Label: label, Needs: needs(core.Define, core.Queues),
-		Ask: func(_ *visit, a url.Values) (dialog, error) {
-			return dialog{Title: label + " of " + a.Get("name"), Text: "An empty field stays as it is, and 0 removes a limit.", Fields: fields}, nil
+		Ask: func(v *visit, a url.Values) (dialog, error) {
+			d := dialog{Title: label + " of " + a.Get("name"), Text: "An empty field stays as it is, and 0 removes a limit.", Fields: slices.Clone(fields)}
+			if !v.confirms() {
+				d.showLimits(v, a)
+			}
+			return d, nil
 		},
 		Command: func(a url.Values) string {
 			c := shell.Edri("queues set", a.Get("name"))
@@ -82,6 +87,26 @@ func addLimitsAction(name, label string, fields []field, set func(v *visit, a ur
 			return outcome{Text: a.Get("name") + " is set."}, err
 		},
 	})
+}
+
+// showLimits adds the present limits to a dialog. They are not the fields' values, because a limit that a person sets
+// no longer follows the code.
+func (d *dialog) showLimits(v *visit, a url.Values) {
+	key, forKey := a.Get("key"), d.Fields[0].Name == "key"
+	if forKey {
+		d.Fields[0].Value = key
+	}
+	q, err := v.client.Queue(v.ctx, a.Get("name"), key)
+	if err != nil {
+		d.Text += " The present limits cannot be read: " + explain.ErrorText(err) + "."
+		return
+	}
+	d.Text += " The queue's present limits: " + explain.QueueLimits(q.Limits) + "."
+	for _, k := range q.Keys {
+		if forKey && k.Limits != (workflows.KeyLimits{}) {
+			d.Text += " The key " + k.Key + " has its own: " + explain.KeyLimits(k.Limits, q.Limits.Per) + "."
+		}
+	}
 }
 
 // limitsOf reads the fields of a change of limits.

@@ -259,6 +259,8 @@ func itemStatus(t *explain.Timeline, item *explain.Item) status {
 		return status{"failed", "bad"}
 	case item.Kind == "pause" && lasts:
 		return status{"paused", "warn"}
+	case lasts && item.Queued():
+		return status{"queued", "busy"}
 	case lasts && (item.Kind == "step" || item.Kind == "child" || item.Kind == "update"):
 		return status{"running", "busy"}
 	case lasts:

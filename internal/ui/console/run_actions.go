@@ -20,7 +20,8 @@ func init() {
 		Ask:     askMessage("Send a signal", "The run gets it once, even if it is paused or has no worker now."),
 		Command: messageCommand("signal"),
 		Do: sendMessage(func(v *visit, run client.RunID, name string, input []byte) (outcome, error) {
-			return outcome{Text: run.ID + " has the signal " + name + "."}, v.client.SignalRun(v.ctx, run, workflows.Signal{Name: name, Input: input})
+			_, _, err := v.commitOnce(client.SignalRunOp(run, workflows.Signal{Name: name, Input: input}))
+			return outcome{Text: run.ID + " has the signal " + name + "."}, err
 		}),
 	})
 	addAction(action{

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -63,12 +64,7 @@ func newRunRow(r client.Run) runRow {
 }
 
 // Dismissal says who has dismissed the run's failure, and why; empty: nobody has.
-func (r runRow) Dismissal() string {
-	if by, found := strings.CutPrefix(r.Note, "dismissed by "); found && r.Status != workflows.Running {
-		return by
-	}
-	return ""
-}
+func (r runRow) Dismissal() string { return explain.Dismissal(r.Run) }
 
 // Label returns the name under which the pages count the runs in a state.
 func (s status) Label() string {
@@ -152,23 +148,19 @@ type workflowsPage struct {
 	Statuses []status
 	Counts   runCounts
 	listPage[client.WorkflowVersions]
-	Counted bool // the versions have the numbers of their runs
 }
 
 func loadWorkflows(v *visit) (_ any, err error) {
-	p := workflowsPage{Statuses: runStatuses[:4], Counted: v.query.Has("count")}
+	p := workflowsPage{Statuses: runStatuses[:4]}
 	v.Title = "Workflows"
 	if p.runsHead, err = loadRunsHead(v, "workflows"); err != nil {
 		return nil, err
 	}
 	p.Counts, _ = countSearch(v) // the page is of use without the counts
-	v.Still = p.Counted
-	if p.Counted { // the node reads up to 100,000 runs for it
-		p.Rows, err = v.client.WorkflowVersions(v.ctx, "")
-	} else {
-		p.Rows, err = v.client.WorkflowWorkers(v.ctx, "")
-	}
-	p.listPage = p.listing().page(v, p.Rows, false)
+	versions, err := remember(v, "versions", 15*time.Second, func() ([]client.WorkflowVersions, error) {
+		return v.client.WorkflowVersions(v.ctx, "") // the node reads up to 100,000 runs for it
+	})
+	p.listPage = p.listing().page(v, slices.Clone(versions), false)
 	return p, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/url"
 	"slices"
 	"strings"
@@ -29,7 +30,8 @@ type runChange struct {
 	bulk             bool   // a group of failures gets a bulk repair
 	harmful          bool
 	do               func(c *client.Client, ctx context.Context, run client.RunID, note string) error // nil for a retry
-	needless         func(client.Run) string
+	needless         func(client.Run) string                                                          // see explain.SkipIfNeedless
+	already          func(client.Run) string                                                          // see explain.SkipIfDone
 }
 
 var runChanges = []runChange{
@@ -40,13 +42,13 @@ var runChanges = []runChange{
 		do: func(c *client.Client, ctx context.Context, run client.RunID, _ string) error {
 			return c.RetryStep(ctx, run, 0)
 		}},
-	{verb: "dismiss", bulk: true, done: "Dismissed", flag: "note", do: (*client.Client).DismissRun, needless: explain.NeedsNoDismissal,
+	{verb: "dismiss", bulk: true, done: "Dismissed", flag: "note", do: (*client.Client).DismissRun, needless: explain.NeedsNoDismissal, already: explain.AlreadyDismissed,
 		text: "A dismissed run no longer counts as an unresolved failure. It keeps its status, and a retry must accept that it overrules this."},
-	{verb: "pause", done: "Paused", flag: "note", do: (*client.Client).PauseRun,
+	{verb: "pause", done: "Paused", flag: "note", do: (*client.Client).PauseRun, already: explain.AlreadyPaused,
 		text: "Running steps finish. No new step starts, and signals and timers wait until you resume."},
-	{verb: "resume", done: "Resumed", flag: "note", do: (*client.Client).ResumeRun,
+	{verb: "resume", done: "Resumed", flag: "note", do: (*client.Client).ResumeRun, already: explain.NotPaused,
 		text: "A step with no attempts left is retried. For an at-most-once step that may have taken effect, use Retry."},
-	{verb: "cancel", done: "Canceled", flag: "reason", harmful: true, do: (*client.Client).CancelRun,
+	{verb: "cancel", done: "Requested the cancellation of", flag: "reason", harmful: true, do: (*client.Client).CancelRun,
 		text: "The workflow's code is asked to clean up and end. A paused run sees this when it is resumed."},
 	{verb: "terminate", done: "Terminated", flag: "reason", harmful: true, do: (*client.Client).TerminateRun,
 		text: "The end comes at once. The workflow's code cannot clean up or compensate."},
@@ -130,8 +132,8 @@ func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
 			d.askRisk(kind, sentence(explain.RiskMeaning[kind])+".")
 		}
 	}
-	if err == nil && ch.verb == "dismiss" && !v.confirms() {
-		err = previewDismissal(v, runs, &d)
+	if err == nil && len(runs) > 0 && ch.leavesWork() && !v.confirms() {
+		err = ch.previewUnfinished(v, runs, &d)
 	}
 	return d, err
 }
@@ -174,7 +176,11 @@ func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
 		}
 		return outcome{Text: ch.done + " " + runs[0].ID + "."}, err
 	case len(runs) == 1:
-		return outcome{Text: ch.done + " " + runs[0].ID + "."}, ch.do(v.client, v.ctx, runs[0], note)
+		err := ch.changeOne(v, runs[0], note)
+		if skipped, ok := errors.AsType[*explain.SkippedError](err); ok {
+			return outcome{Text: runs[0].ID + " was not changed, because " + skipped.Why + "."}, nil
+		}
+		return outcome{Text: ch.done + " " + runs[0].ID + "."}, err
 	}
 	if ch.verb == "retry" {
 		ch.do = func(c *client.Client, ctx context.Context, run client.RunID, note string) error {
@@ -183,7 +189,7 @@ func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
 	}
 	var count runTally
 	one := func(run client.RunID) {
-		count.add(run, explain.SkipIfNeedless(v.ctx, v.client, run, ch.do(v.client, v.ctx, run, note), ch.needless))
+		count.add(run, explain.SkipIfNeedless(v.ctx, v.client, run, ch.changeOne(v, run, note), ch.needless))
 	}
 	if len(runs) == 0 {
 		return ch.changeMatching(v, a, &count, one)
@@ -196,6 +202,13 @@ func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
 		group.Wait()
 	}
 	return count.outcome(ch.done)
+}
+
+func (ch runChange) changeOne(v *visit, run client.RunID, note string) error {
+	if err := explain.SkipIfDone(v.ctx, v.client, run, ch.already); err != nil {
+		return err
+	}
+	return ch.do(v.client, v.ctx, run, note)
 }
 
 func runLink(run client.RunID) string { return link("run", "id", run.ID, "number", run.Number) }
@@ -237,7 +250,7 @@ func oneLine(text string) string {
 }
 
 func startRun(v *visit, a url.Values) (_ outcome, err error) {
-	s := workflows.Start{Type: a.Get("type"), ID: a.Get("id")}
+	s := workflows.Start{Type: a.Get("type"), ID: cmp.Or(a.Get("id"), v.once)}
 	if s.Input, err = jsonOf(a, "input"); err != nil {
 		return outcome{}, err
 	}
@@ -247,11 +260,15 @@ func startRun(v *visit, a url.Values) (_ outcome, err error) {
 		if !ok {
 			return outcome{}, event.Errorf(event.CodeInvalid, "attribute %q: must be NAME=VALUE", line)
 		}
-		texts[strings.TrimSpace(name)] = value
+		texts[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
 	if s.Attributes, err = explain.DeclaredAttributes(v.ctx, v.client, s.Type, texts); err != nil {
 		return outcome{}, err
 	}
-	run, _, err := v.client.StartRun(v.ctx, s)
-	return outcome{Text: "Started " + run.ID + ".", Go: runLink(run)}, err
+	r, repeated, err := v.commitOnce(client.StartRunOp(s))
+	done := outcome{Text: "Started " + s.ID + ".", Go: runLink(client.RunID{ID: s.ID, Number: r.Run})}
+	if repeated {
+		done.Go = link("run", "id", s.ID)
+	}
+	return done, err
 }

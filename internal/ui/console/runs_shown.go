@@ -43,10 +43,10 @@ func (ch runChange) askMatching(v *visit, a url.Values, d *dialog) error {
 		d.Text += " More runs may match. The next dialog asks about them."
 	}
 	d.Fields = append(d.Fields, shownFields(runs, rest)...)
-	if ch.verb != "dismiss" {
+	if !ch.leavesWork() {
 		return nil
 	}
-	return d.warnOfUnfinished(v, explain.CountUnfinished(runs))
+	return ch.warnOfWorkLeft(v, runs, d)
 }
 
 // changeMatching changes the runs that a dialog has counted, if they still match its filter.
@@ -69,7 +69,7 @@ func (ch runChange) changeMatching(v *visit, a url.Values, count *runTally, chan
 	began, next := time.Now(), ""
 	for page, err := range v.client.Batch(v.ctx, a.Get("filter"), client.BatchOptions{Cursor: a.Get("cursor")}, ifShown) {
 		if err = cmp.Or(err, v.ctx.Err()); err != nil {
-			return outcome{}, event.Errorf(event.CodeOf(err), "%s Then: %v", count.text(ch.done), err)
+			return outcome{}, event.Errorf(event.CodeOf(err), "%s Then the change stopped: %s", count.text(ch.done), explain.ErrorText(err))
 		}
 		if n := len(page.Results); n > 0 && shown.isInRest(page.Results[n-1].Run.RunID) {
 			next = shown.rest

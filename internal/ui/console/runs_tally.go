@@ -63,7 +63,7 @@ func (t *runTally) text(done string) string {
 		text += fmt.Sprintf(" Skipped %s with a risk, such as this: %s.", plural(len(t.risky), "run"), t.why)
 	}
 	if t.failed > 0 {
-		text += fmt.Sprintf(" %s gave an error, such as %v", number(t.failed), t.first)
+		text += fmt.Sprintf(" %s gave an error, such as %s", number(t.failed), explain.ErrorText(t.first))
 	}
 	return text
 }

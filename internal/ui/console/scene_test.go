@@ -37,7 +37,7 @@ func TestEmptyPagesNameTheCommandThatFillsThem(t *testing.T) {
 		h.expect(h.get(path), http.StatusNotFound, "Not found")
 	}
 	for _, path := range []string{"subscription", "run?id=x&number=-1", "key", "schedule", "tunnel?id=x", "tunnels?after=x", "type?name=x&at=y"} {
-		h.expect(h.get(path), http.StatusBadRequest, "invalid")
+		h.expect(h.get(path), http.StatusBadRequest, "not valid")
 	}
 }
 
@@ -53,13 +53,12 @@ func TestPagesShowTheScene(t *testing.T) {
 		"runs":                            {"5 paused", "2 failed", "retrying-1 running, failing", "the bank is busy", "Runs 9 unresolved", "2 failed 9 unresolved"},
 		"runs?type=fulfil&status=running": {"13 all 5 running 5 paused 1 completed 2 failed 10 running or paused", "blocked-1 paused"},
 		"schedules":                       {"Every 15 minutes (UTC)"},
-		"runs?filter=customer%3D7%3D":     {"invalid", "How to write a filter"},
+		"runs?filter=customer%3D7%3D":     {"not valid", "How to write a filter"},
 		"failures":                        {"3 bank: card service: 503", "2 bank: the bank is busy", "2 bank: card", "was declined fulfil", "1 panic: no such country"},
-		"workflows":                       {"v3 1 worker new runs begin here", "v1 no worker"},
+		"workflows":                       {"v3 1 worker 10 open, 0 waiting for a worker; new runs begin here", "v1 no worker"},
 		"failures?until=1d":               {"in groups outside the time range"},
 		"failures?since=1d&order=last":    {"3 bank: card service: 503"},
 		"workflows?until=1d":              {"fulfil 0 0 0 0 0"},
-		"workflows?count=1":               {"v3 1 worker 10 open"},
 		"run?id=blocked-1":                {"Step charge has no attempts left", "reserve desk completed 2 attempts", "child pack", "charge failed 3 attempts", `"c-17"`},
 		"run?id=retrying-1":               {"has failed 1 time, and waits for its next attempt", "It waits for next attempt charge due in"},
 		"run?id=waiting-1":                {"signal approved", "Send “approved”"},
@@ -69,7 +68,7 @@ func TestPagesShowTheScene(t *testing.T) {
 		"keys?bucket=stock&prefix=h":      {"held/o-5512 lamp"},
 		"key?bucket=stock&key=lamp":       {`− "count": 11, + "count": 10,`, `− "shelf": "A4" + "shelf": "B1"`},
 		"schedule?name=count-stock":       {"In Europe/Berlin", "A backfill is under way", "running run", "skipped overlap"},
-		"schedule?name=report":            {":00:00 IST", "trigger event"},
+		"schedule?name=report":            {":00:00+05:30", "trigger event"},
 		"types":                           {"invoice.preview request billing 1 search-index"},
 		"type?name=invoice.due":           {"invoices failing all", "mail active only some", "Version 2 breaking only two currencies", `+ "currency": {`, "Version 1"},
 		"links":                           {"sends parcel.*", "receives price.changed", "asks route.plan", "hub stopped"},

@@ -52,7 +52,7 @@ func timesInWords(s client.ScheduleSpec) string {
 	case s.Every != 0:
 		words = "every " + intervalInWords(s.Every)
 	case !s.At.IsZero():
-		words = "once, on " + s.At.UTC().Format("2 January 2006 at 15:04:05 MST")
+		words = "once, at " + exact(s.At)
 	default:
 		words = crontab.Words(s.Cron) + " (" + cmp.Or(s.Zone, "UTC") + ")"
 	}
@@ -86,13 +86,13 @@ func zoneOf(s client.Schedule) *time.Location {
 
 // zonedTime is a time, with its text in a schedule's zone. The script shows it in the reader's zone too.
 type zonedTime struct {
-	At   time.Time
-	Text string
+	At            time.Time
+	Text, Weekday string
 }
 
 // Zoned returns a time with its text in the schedule's zone.
 func (s scheduleRow) Zoned(t time.Time) zonedTime {
-	return zonedTime{t, t.In(s.zone).Format("Mon 2006-01-02 15:04:05 MST")}
+	return zonedTime{t, t.In(s.zone).Format(exactLayout), t.In(s.zone).Format("Mon")}
 }
 
 // Zone returns the name of the schedule's zone.

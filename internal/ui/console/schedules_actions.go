@@ -1,10 +1,8 @@
 package console
 
 import (
-	"cmp"
 	"fmt"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -44,7 +42,11 @@ func init() {
 			return dialog{Title: "Trigger " + a.Get("name"), Text: "It fires once now, even if it is paused. Its other times stay as they are."}, nil
 		},
 		Do: func(v *visit, a url.Values) (outcome, error) {
-			f, err := v.client.Trigger(v.ctx, a.Get("name"))
+			r, repeated, err := v.commitOnce(client.TriggerOp(a.Get("name")))
+			if repeated {
+				return outcome{Text: "Your earlier attempt has triggered " + a.Get("name") + ". The page shows whether it has fired."}, nil
+			}
+			f := r.Fired
 			if err == nil && f.Failed() {
 				err = event.Errorf(event.CodeCheckFailed, "not fired: %s", f.Reason)
 			}
@@ -80,14 +82,17 @@ func askRange(_ *visit, a url.Values) (dialog, error) {
 
 // rangeOf reads the arguments "from" and "to".
 func rangeOf(a url.Values) (from, to time.Time, err error) {
-	now := time.Now()
-	if from, err = event.ParsePast(strings.TrimSpace(a.Get("from")), now); err != nil {
+	now, end := time.Now(), a.Get("to")
+	if end == "" || end == "now" {
+		end = "0s"
+	}
+	if from, err = event.ParsePast(a.Get("from"), now); err != nil {
 		return from, to, err
 	}
-	if to, err = event.ParsePast(cmp.Or(strings.TrimSpace(a.Get("to")), "0s"), now); err != nil {
+	if to, err = event.ParsePast(end, now); err != nil {
 		return from, to, err
 	}
-	if err := event.CheckUpperBound(strings.TrimSpace(a.Get("to"))); err != nil {
+	if err := event.CheckUpperBound(end); err != nil {
 		return from, to, err
 	}
 	if from.Year() <= 1970 || to.After(now) || from.After(to) {
@@ -136,6 +141,9 @@ func backfill(v *visit, a url.Values) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	batch, err := v.client.Backfill(v.ctx, a.Get("name"), from, to)
-	return outcome{Text: fmt.Sprintf("Backfill %d of %s has begun.", batch, a.Get("name"))}, err
+	r, repeated, err := v.commitOnce(client.BackfillOp(a.Get("name"), from, to))
+	if repeated {
+		return outcome{Text: "Your earlier attempt has begun the backfill of " + a.Get("name") + "."}, nil
+	}
+	return outcome{Text: fmt.Sprintf("Backfill %d of %s has begun.", r.Backfill, a.Get("name"))}, err
 }

@@ -14,7 +14,7 @@ func TestAScheduleSaysItsTimesInWords(t *testing.T) {
 		"Every hour (UTC), with exceptions":            {Cron: "@hourly", ExcludeDates: []string{"2026-12-24"}},
 		"Every 90 minutes":                             {Every: 90 * time.Minute},
 		"Every day":                                    {Every: 24 * time.Hour},
-		"Once, on 18 December 2026 at 10:00:00 UTC":    {At: time.Date(2026, 12, 18, 10, 0, 0, 0, time.UTC)},
+		"Once, at 2026-12-18 10:00:00Z":                {At: time.Date(2026, 12, 18, 10, 0, 0, 0, time.UTC)},
 	} {
 		if got := newScheduleRow(client.Schedule{Spec: spec}).When; got != want {
 			t.Errorf("got %q, want %q", got, want)

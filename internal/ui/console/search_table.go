@@ -160,7 +160,7 @@ func (v *visit) checkEventsExist(positions []event.Position) error {
 		}
 		calls.Wait()
 		if err := cmp.Or(errs...); event.CodeOf(err) == event.CodeNotFound {
-			return event.Errorf(event.CodeCompacted, "%v", err)
+			return event.Errorf(event.CodeCompacted, "%s", event.AsError(err).Message)
 		} else if err != nil {
 			return err
 		}

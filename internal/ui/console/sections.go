@@ -59,7 +59,7 @@ func (s section) badge(h health) badge {
 	case "workflow":
 		n, b.Means = unresolvedOf(h.Failures).Of("", ""), "unresolved"
 	case "subscription":
-		n, b.Means = countIf(rowsOf(h.Subscriptions, newSubscriptionState), subscriptionState.isTroubled), "failing or paused"
+		n, b.Means = countIf(rowsOf(h.Subscriptions, h.subscriptionState), subscriptionState.isTroubled), "failing or paused"
 	default:
 		n = countIf(h.Concerns, func(c *concern) bool { return c.Kind == s.concerns })
 	}

@@ -123,7 +123,7 @@ func TestOffLoopbackALoginNeedsHTTPSAndLongTokensFit(t *testing.T) {
 	r, _ = h.login("code", "1") // as from a link that ends with #code=1
 	h.expect(r, http.StatusUnauthorized, "did not begin in this tab")
 	r, _ = h.login("code", strings.Repeat("1", 40), "verifier", "v")
-	h.expect(r, http.StatusBadRequest, "too_large")
+	h.expect(r, http.StatusBadRequest, "40000 is more than")
 	_, cookies := h.login("code", "123456789", "verifier", "v")
 	if len(cookies) != 1 || !cookies[0].Secure || len(cookies[0].String()) > 200 {
 		t.Errorf("got the cookies %.200v", cookies)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -13,7 +12,6 @@ const (
 	// subscriptionsSearched is how many subscriptions a page reads at most to find some of them.
 	subscriptionsSearched = 1000
 	pendingShown          = 20
-	deadLettersShown      = 100 // one answer of the node
 )
 
 func init() {
@@ -26,6 +24,13 @@ type subscriptionState struct {
 	client.SubscriptionInfo
 	Status       status
 	Error, Sends string
+}
+
+// subscriptionState is newSubscriptionState with the subscription's alarms.
+func (h health) subscriptionState(s client.SubscriptionInfo) subscriptionState {
+	row := newSubscriptionState(s)
+	row.Status = h.withAlarm("subscription", s.Name, row.Status)
+	return row
 }
 
 func newSubscriptionState(s client.SubscriptionInfo) subscriptionState {
@@ -48,7 +53,7 @@ func newSubscriptionState(s client.SubscriptionInfo) subscriptionState {
 func (s subscriptionState) NeedsCare() bool { return s.Status.Tone == "warn" || s.Status.Tone == "bad" }
 
 func (s subscriptionState) isTroubled() bool {
-	return s.Error != "" || s.Dead > 0 || s.Blocked || s.Paused
+	return s.Error != "" || s.Dead > 0 || s.NeedsCare()
 }
 
 var subscriptionListing = listing[subscriptionState]{
@@ -70,7 +75,7 @@ func loadSubscriptions(v *visit) (any, error) {
 		l.keep = subscriptionState.isTroubled
 	}
 	subscriptions, more, err := take(v.client.SubscriptionsAfter(v.ctx, v.query.Get("prefix"), v.query.Get("after"), client.Linearizable), listWindow)
-	return l.page(v, rowsOf(subscriptions, newSubscriptionState), more), err
+	return l.page(v, rowsOf(subscriptions, v.health().subscriptionState), more), err
 }
 
 type subscriptionPage struct {
@@ -83,9 +88,11 @@ type subscriptionPage struct {
 	BlockerType string
 	Groups      []*deadGroup
 	DeadShown   int
+	DeadCut     bool // there was no time to count all dead letters
 	NextDead    string
 	DeadErr     error
 	DeadRange   listFrame
+	within      timeRange // of the dead letters
 }
 
 type pendingRow struct {
@@ -96,21 +103,13 @@ type pendingRow struct {
 // BacksOff reports whether the event waits only for the time of its next attempt.
 func (p pendingRow) BacksOff() bool { return p.State == "" }
 
-// deadGroup has the dead letters whose last attempts failed alike.
-type deadGroup struct {
-	Gist    string
-	Reason  string // of the first
-	Letters []client.DeadLetter
-	Args    []any // name the letters for an action
-}
-
 func loadSubscription(v *visit) (any, error) {
 	s, err := v.client.SubscriptionBacklog(v.ctx, v.query.Get("name"), pendingShown, client.Linearizable)
 	if err != nil {
 		return nil, err
 	}
 	v.Title = s.Name
-	p := &subscriptionPage{subscriptionState: newSubscriptionState(s), Settings: explain.SubscriptionSettings(s)}
+	p := &subscriptionPage{subscriptionState: v.health().subscriptionState(s), Settings: explain.SubscriptionSettings(s)}
 	p.Settings = slices.DeleteFunc(p.Settings, func(f explain.Fact) bool { return f.Name == "warning" || f.Name == "target error" }) // these are alarms
 	p.Losses = v.losses("subscription", s.Name)
 	if s.Backlog != nil {
@@ -127,52 +126,7 @@ func loadSubscription(v *visit) (any, error) {
 	if s.Dead > 0 {
 		p.DeadRange = listFrame{TimeLabel: "Gave up", Query: v.query, Path: v.request.URL.Path}
 		p.DeadErr = p.loadDeadLetters(v)
+		slices.SortStableFunc(p.Groups, func(a, b *deadGroup) int { return b.Count - a.Count })
 	}
 	return p, nil
-}
-
-func (p *subscriptionPage) loadDeadLetters(v *visit) error {
-	after, err := numberOf(v.query, "after")
-	if err != nil {
-		return err
-	}
-	within, err := timeRangeOf(v.query)
-	if err != nil {
-		return err
-	}
-	read := 0
-	for d, err := range v.client.DeadLettersAfter(v.ctx, p.Name, event.Position(after), client.Linearizable) {
-		if err != nil {
-			return err
-		}
-		read++
-		if within.has(d.Stamp) {
-			p.addDeadLetter(d)
-		}
-		if p.DeadShown == deadLettersShown || read == listWindow {
-			if p.Dead > read {
-				p.NextDead = d.Position.String()
-			}
-			break
-		}
-	}
-	slices.SortStableFunc(p.Groups, func(a, b *deadGroup) int { return len(b.Letters) - len(a.Letters) })
-	return nil
-}
-
-func (p *subscriptionPage) addDeadLetter(d client.DeadLetter) {
-	reason := ""
-	if n := len(d.Attempts); n > 0 {
-		reason = d.Attempts[n-1].Reason
-	}
-	gist := explain.Gist(reason)
-	i := slices.IndexFunc(p.Groups, func(g *deadGroup) bool { return g.Gist == gist })
-	if i < 0 {
-		i = len(p.Groups)
-		p.Groups = append(p.Groups, &deadGroup{Gist: gist, Reason: reason, Args: []any{"name", p.Name}})
-	}
-	g := p.Groups[i]
-	g.Letters = append(g.Letters, d)
-	g.Args = append(g.Args, "position", d.Position)
-	p.DeadShown++
 }

@@ -86,7 +86,7 @@ var reasonField = field{Name: "reason", Label: "Reason", Hint: "An event in the 
 func addDeadLetterActions() {
 	redrive := action{
 		Name: "dead.redrive", Label: "Redrive", Needs: controlsSubscription,
-		Command: func(a url.Values) string { return onSubscription("redrive", a).String() },
+		Command: func(a url.Values) string { return deadCommand("redrive", a) },
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			return changeDeadLetters(v, a, "Redrove", func(positions []event.Position) (int, error) {
 				return explain.Redrive(v.ctx, v.client, a.Get("name"), positions)
@@ -97,7 +97,7 @@ func addDeadLetterActions() {
 	redrive.Name, redrive.Label, redrive.Main = "dead.redrive-all", "Redrive all", true
 	redrive.Ask = func(v *visit, a url.Values) (dialog, error) {
 		d := dialog{Text: "They are delivered again, and their attempts count from zero."}
-		err := askAllDead(v, a.Get("name"), "Redrive", &d)
+		err := askAllDead(v, a, "Redrive", &d)
 		return d, err
 	}
 	addAction(redrive)
@@ -110,13 +110,11 @@ func addDeadLetterActions() {
 			}
 			if a.Has("all") {
 				d.Retype = a.Get("name")
-				err = askAllDead(v, a.Get("name"), "Dismiss", &d)
+				err = askAllDead(v, a, "Dismiss", &d)
 			}
 			return d, err
 		},
-		Command: func(a url.Values) string {
-			return onSubscription("dismiss", a).Flag("reason", a.Get("reason")).String()
-		},
+		Command: func(a url.Values) string { return deadCommand("dismiss", a) },
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			reason, err := required(a, "reason")
 			if err != nil {
@@ -132,6 +130,14 @@ func addDeadLetterActions() {
 // onSubscription returns a command on a subscription, with the positions among the arguments.
 func onSubscription(verb string, a url.Values) shell.Command {
 	return shell.Edri("subscriptions "+verb, a.Get("name")).Args(a["position"]...).Switch("all", a.Has("all"))
+}
+
+// deadCommand returns a command on dead letters, or "" for a group, which the command line cannot name.
+func deadCommand(verb string, a url.Values) string {
+	if a.Has("group") {
+		return ""
+	}
+	return onSubscription(verb, a).Flag("reason", a.Get("reason")).String()
 }
 
 func seekSubscription(v *visit, a url.Values) (outcome, error) {
@@ -160,14 +166,21 @@ func changeDeadLetters(v *visit, a url.Values, done string, change func([]event.
 	if a.Has("all") == (len(positions) > 0) {
 		return outcome{}, event.Errorf(event.CodeInvalid, "choose some dead letters, or all")
 	}
-	if a.Has("all") && a.Has("shown") {
-		count, err := changeShownDead(v, a, change)
-		return outcome{Text: fmt.Sprintf("%s %s.", done, plural(count, "dead letter"))}, err
+	var count, tried int
+	var err error
+	if a.Has("shown") || a.Has("group") {
+		count, tried, err = changeShownDead(v, a, change)
+	} else {
+		tried = len(positions)
+		count, err = explain.EachThousand(positions, func() (int, error) { return change(positions) })
 	}
-	count, err := explain.EachThousand(positions, func() (int, error) { return change(positions) })
-	if err == nil && count == 0 && len(positions) > 0 {
-		err = event.Errorf(event.CodeNotFound, "nothing was changed: these events are no longer dead letters, or lie ahead of the subscription after a seek; "+
-			"a redrive also leaves out deleted events and ended requests")
+	const why = "no longer dead letters, or lie ahead of the subscription after a seek. A redrive also leaves out deleted events and ended requests."
+	if err == nil && count == 0 && tried > 0 {
+		err = event.Errorf(event.CodeNotFound, "nothing was changed: these events are %s", why)
 	}
-	return outcome{Text: fmt.Sprintf("%s %s.", done, plural(count, "dead letter"))}, err
+	text := fmt.Sprintf("%s %s.", done, plural(count, "dead letter"))
+	if count < tried {
+		text += fmt.Sprintf(" Left out %s. Such events are %s", number(tried-count), why)
+	}
+	return outcome{Text: text}, err
 }

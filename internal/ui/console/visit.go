@@ -31,7 +31,7 @@ type visit struct {
 	token   string // of the session; empty: none
 	client  *client.Client
 	user    *explain.User // nil until identify succeeds
-	// once is the same for all repeats of a click. An action may use it as an idempotency key.
+	// once is the action's idempotency key. It is the same for all repeats of a click that have the same input.
 	once string
 	// knownHealth is nil until health is called.
 	knownHealth *health
@@ -49,7 +49,7 @@ type visit struct {
 // newVisit returns a visit whose calls end after timeout; 0: never. Call identify next, and end at last.
 func (h *Handler) newVisit(r *http.Request, token string, timeout time.Duration) (v *visit, end func()) {
 	// Lists of streams and counts of runs take no consistency, but must work without a quorum.
-	v = &visit{ctx: priorwrites.Assume(r.Context()), handler: h, request: r, query: r.URL.Query(), token: token}
+	v = &visit{ctx: priorwrites.Assume(r.Context()), handler: h, request: r, query: withPlainQuantities(r.URL.Query()), token: token}
 	cancel := func() {}
 	if timeout > 0 {
 		v.ctx, cancel = context.WithTimeout(v.ctx, timeout)

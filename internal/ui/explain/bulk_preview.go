@@ -57,12 +57,9 @@ func UnfinishedFacts(list []workflows.Unfinished) (facts []BulkFact) {
 // DismissalLeavesWork follows the UnfinishedFacts of a dismissal.
 const DismissalLeavesWork = "A dismissal does not do this work, and edri stops reminding you of it."
 
-// CountUnfinished counts the ended runs that have left each kind of work undone, in the form of a workflows.BulkPreview.
+// CountUnfinished counts the runs that leave each kind of work undone, in the form of a workflows.BulkPreview.
 func CountUnfinished(runs []client.Run) (list []workflows.Unfinished) {
 	for _, r := range runs {
-		if r.Status == workflows.Running {
-			continue
-		}
 		for _, u := range r.Unfinished {
 			if i := slices.IndexFunc(list, func(o workflows.Unfinished) bool { return o.Kind == u.Kind && o.Name == u.Name }); i >= 0 {
 				list[i].Count++

@@ -83,11 +83,11 @@ func (k PastKey) GetWith(ctx context.Context, c *client.Client, history []client
 	case change.Revision == 0:
 		return client.KeyEntry{}, k.noValue("it was not put yet")
 	case change.Kind == client.KeyDeleted:
-		return client.KeyEntry{}, k.noValue("it was deleted at " + Time(change.Stamp))
+		return client.KeyEntry{}, k.noValue("it was deleted at " + ExactTime(change.Stamp))
 	case change.Kind == client.KeyExpired:
-		return client.KeyEntry{}, k.noValue("it expired at " + Time(change.Stamp))
+		return client.KeyEntry{}, k.noValue("it expired at " + ExactTime(change.Stamp))
 	case change.Kind == client.BucketDeleted:
-		return client.KeyEntry{}, k.noValue("the bucket was deleted at " + Time(change.Stamp))
+		return client.KeyEntry{}, k.noValue("the bucket was deleted at " + ExactTime(change.Stamp))
 	}
 	return change, nil
 }
@@ -105,7 +105,7 @@ func (k PastKey) Overdue(e client.KeyEntry) string {
 func (k PastKey) RestoreWarnings(ctx context.Context, c *client.Client) []string {
 	status, err := c.Status(ctx)
 	if err != nil {
-		return []string{"could not check whether a restore has lost changes: " + err.Error()}
+		return []string{"could not check whether a restore has lost changes: " + ErrorText(err)}
 	}
 	if len(status.Lineage) < 2 || k.Time.Unix() <= 0 {
 		return nil

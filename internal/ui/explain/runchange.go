@@ -3,6 +3,7 @@ package explain
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -47,6 +48,57 @@ func SkipIfNeedless(ctx context.Context, c *client.Client, run client.RunID, ref
 		}
 	}
 	return refusal
+}
+
+// SkipIfDone returns a SkippedError if a change would leave the run as it is. The cluster accepts such a change, so its
+// answer does not tell. done says why the change would have no effect, or returns "". It may be nil.
+func SkipIfDone(ctx context.Context, c *client.Client, run client.RunID, done func(client.Run) string) error {
+	if done == nil {
+		return nil
+	}
+	r, err := c.Run(ctx, run, client.Linearizable)
+	if event.CodeOf(err) == event.CodeDenied || event.CodeOf(err) == event.CodeNotFound {
+		return nil // the change itself says whether it is possible
+	}
+	if err != nil {
+		return err
+	}
+	if why := done(r); why != "" {
+		return &SkippedError{Why: why}
+	}
+	return nil
+}
+
+// AlreadyPaused returns why a pause would have no effect on r, or "".
+func AlreadyPaused(r client.Run) string {
+	if r.Status == workflows.Running && r.Paused {
+		return "it is paused already"
+	}
+	return ""
+}
+
+// NotPaused returns why resuming r would have no effect, or "".
+func NotPaused(r client.Run) string {
+	if r.Status == workflows.Running && !r.Paused {
+		return "it is not paused"
+	}
+	return ""
+}
+
+// Dismissal says who has dismissed the failure of r, and why. It is empty if nobody has.
+func Dismissal(r client.Run) string {
+	if by, found := strings.CutPrefix(r.Note, "dismissed by "); found && r.Status != workflows.Running {
+		return by
+	}
+	return ""
+}
+
+// AlreadyDismissed returns why a dismissal would have no effect on r, or "".
+func AlreadyDismissed(r client.Run) string {
+	if Dismissal(r) != "" {
+		return "it is dismissed already"
+	}
+	return ""
 }
 
 // Replaced names the run that has taken the place of r, or returns "".

@@ -69,6 +69,14 @@ func ShellWord(id string) string {
 // Time is a time in UTC, to the millisecond.
 func Time(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
+// ExactTime is Time with all digits, so that a search at that time finds the very change that has it.
+func ExactTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000000000Z") }
+
+// ErrorText is the text of an error without its code.
+func ErrorText(err error) string {
+	return strings.Replace(err.Error(), string(event.CodeOf(err))+": ", "", 1)
+}
+
 // ShortDuration is a duration with some three digits.
 func ShortDuration(d time.Duration) string {
 	switch {

@@ -83,7 +83,7 @@ func (t *Timeline) add(e *event.Recorded) {
 		t.resolve(&d, at, e)
 	case workflows.KindPermitAsked:
 		item := t.ask("step", d.Name, &d, at)
-		item.Tries, item.State, item.once = d.Attempt, "waits in queue "+d.Queue, false
+		item.Tries, item.State, item.once = d.Attempt, waitsInQueue+d.Queue, false
 	case workflows.KindPermitGranted, workflows.KindPermitDropped:
 		if i, ok := t.bySeq[d.Seq]; ok && t.Items[i].End.IsZero() {
 			t.Items[i].State = ""

@@ -104,7 +104,13 @@ func (i *Item) Failed() bool { return strings.HasPrefix(i.State, "failed") }
 // BacksOff reports whether the item is a step that waits for the time of its next attempt.
 func (i *Item) BacksOff() bool { return i.End.IsZero() && strings.HasPrefix(i.next, againIn) }
 
-const againIn = ", again in "
+// Queued reports whether the item is a step that waits for a queue's permit.
+func (i *Item) Queued() bool { return i.End.IsZero() && strings.HasPrefix(i.State, waitsInQueue) }
+
+const (
+	againIn      = ", again in "
+	waitsInQueue = "waits in queue "
+)
 
 // attempt takes an event about an attempt of a step.
 func (i *Item) attempt(kind string, d *told, at time.Time) {

@@ -122,7 +122,11 @@ function morph(node, next) {
  * @type {(page: ParentNode) => void} */
 function localize(page) {
   for (const time of all("time[data-local]", page)) {
-    time.textContent = new Date(time.dateTime).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "long" });
+    const at = new Date(time.dateTime), ahead = -at.getTimezoneOffset() * 60000;
+    const clock = new Date(at.getTime() + ahead).toISOString().slice(0, 19).replace("T", " ");
+    const offset = (ahead < 0 ? "-" : "+") + new Date(Math.abs(ahead)).toISOString().slice(11, 16);
+    time.textContent = clock + (/\.\d+/.exec(time.dateTime)?.[0] ?? "") + offset; // the form of exactLayout, which fields read
+    time.dataset.weekday = at.toLocaleDateString("en", { weekday: "short" });
   }
 }
 
@@ -307,10 +311,17 @@ function press(button) {
   return button.hasAttribute("data-direct") ? act(action, values, newID(), tell) : openDialog(`${base}do/${action}?${values}`);
 }
 
+/** Returns a field's value. A typed line loses the spaces around it. A name that the page has filled in keeps them.
+ * @type {(input: HTMLInputElement) => string} */
+function valueOf(input) {
+  if (input.type === "checkbox" && !input.checked) return "";
+  return input.matches("input") && input.value !== input.defaultValue ? input.value.trim() : input.value;
+}
+
 /** @type {(form: HTMLFormElement) => URLSearchParams} */
 function valuesOf(form) {
   const values = new URLSearchParams(form.dataset.args);
-  for (const input of all("[name]", form)) values.set(input.name, input.type === "checkbox" && !input.checked ? "" : input.value);
+  for (const input of all("[name]", form)) values.set(input.name, valueOf(input));
   return values;
 }
 
@@ -320,7 +331,7 @@ let typing = 0;
  * @type {(form: HTMLFormElement) => void} */
 function followTyping(form) {
   const retype = one("[data-retype]", form), code = one(":scope > .command code", form);
-  if (retype) one("footer .main", form).disabled = retype.value !== retype.dataset.retype;
+  if (retype) one("footer .main", form).disabled = retype.value.trim() !== retype.dataset.retype.trim();
   clearTimeout(typing);
   const mine = (typing = setTimeout(async () => {
     const answer = await exchange(base + "command/" + form.dataset.do, valuesOf(form));
@@ -472,7 +483,9 @@ document.addEventListener("click", (event) => {
 });
 
 document.addEventListener("submit", (event) => {
-  const form = event.target, values = [...new FormData(form, event.submitter)];
+  const form = event.target;
+  for (const input of all("input:not([type=checkbox], [type=hidden])", form)) input.value = valueOf(input);
+  const values = [...new FormData(form, event.submitter)];
   event.preventDefault();
   if (form.hasAttribute("data-do")) {
     const fail = (html) => void (one("[role=alert]", form).innerHTML = html);

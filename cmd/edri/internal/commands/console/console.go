@@ -45,7 +45,8 @@ Each page of the console reads a limited amount of data, at most:
   a page of runs      10,000 runs; the Failures page counts all runs, and lists the
                       100 largest groups
   a timeline          200 lines at a time
-  dead letters        100 at a time; Redrive all and Dismiss all take all that their dialog counts
+  dead letters        100 at a time; a group, Redrive all and Dismiss all take all that are
+                      counted in 2 s
   other lists         1,000 rows at a time, to count, filter and sort
   the overview        the first 1,000 subscriptions
   space by category   a sample of 4,000 events

@@ -90,7 +90,7 @@ func newEntryJSON(e client.KeyEntry) entryJSON {
 
 // appendEntryLine is an entry on one line for people.
 func appendEntryLine(b []byte, e client.KeyEntry) []byte {
-	b = fmt.Appendf(b, "%d  %s  %s  %s", e.Revision, explain.Time(e.Stamp), e.Kind, explain.Printable(e.Key))
+	b = fmt.Appendf(b, "%d  %s  %s  %s", e.Revision, explain.ExactTime(e.Stamp), e.Kind, explain.Printable(e.Key))
 	if e.Kind != client.KeyPut {
 		return b
 	}

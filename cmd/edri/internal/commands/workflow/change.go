@@ -35,6 +35,8 @@ type change struct {
 	do func(ctx context.Context, c *client.Client, run client.RunID, reason string) (string, error)
 	// needless returns why a run that refused the change does not need it, or "". It may be nil.
 	needless func(client.Run) string
+	// already returns why the change would have no effect on a run that matches a filter, or "". It may be nil.
+	already func(client.Run) string
 	// warnings is called after the change of a single run, with the run as it was before. It may be nil.
 	warnings func(ctx context.Context, c *client.Client, before client.Run) []string
 }
@@ -87,7 +89,11 @@ func changeCommand(a *app.App, ch change) *cobra.Command {
 		if b.filter != "" {
 			cutoff.finds = flags.Changed("dry-run")
 			err := changeAll(ctx, a, b, func(ctx context.Context, c *client.Client, run client.RunID) (done string, err error) {
-				if err = cutoff.check(ctx, c, run); err == nil {
+				err = cutoff.check(ctx, c, run)
+				if err == nil {
+					err = explain.SkipIfDone(ctx, c, run, ch.already)
+				}
+				if err == nil {
 					done, err = ch.do(ctx, c, run, reason)
 				}
 				return cmp.Or(done, ch.done), explain.SkipIfNeedless(ctx, c, run, err, ch.needless)
@@ -168,6 +174,7 @@ func pauseCommand(a *app.App) *cobra.Command {
 updates and timers wait until the run is resumed.`,
 		example: `  edri workflow pause order-7 --note 'until the stock is counted'`,
 		do:      simple((*client.Client).PauseRun),
+		already: explain.AlreadyPaused,
 	})
 }
 
@@ -180,6 +187,7 @@ already have taken effect. For such a step, use 'edri workflow retry --repeat' o
 'edri workflow complete' instead.`,
 		example: `  edri workflow resume --filter 'paused = true and type = "fulfil"'`,
 		do:      simple((*client.Client).ResumeRun),
+		already: explain.NotPaused,
 	})
 }
 

@@ -145,7 +145,7 @@ retry or reset the run, you must accept that you overrule a dismissal. This risk
 			a.WarnOperator("the run " + done) // Scripts compare the field done of the other formats.
 			return "", nil
 		},
-		needless: explain.NeedsNoDismissal, warnings: unreadSignalWarnings,
+		needless: explain.NeedsNoDismissal, already: explain.AlreadyDismissed, warnings: unreadSignalWarnings,
 	})
 }
 
