@@ -17,9 +17,9 @@ import (
 // tokenCacheTime is how long a token is cached if its file looks unchanged.
 const tokenCacheTime = time.Second
 
-// TokenFile returns a [Config.Token] that reads the token from a file. The file may be in UTF-8 or UTF-16, and may end
-// with a newline. It is read again as soon as it changes. If the file then is unreadable or has no token, the
-// previous token stays in use.
+// TokenFile returns a [Config.Token] that reads the token from a file. The file may be in UTF-8, or in UTF-16 with a
+// byte-order mark, and may end with a newline. It is read again as soon as it changes. If the file then is unreadable
+// or has no token, the previous token stays in use.
 func TokenFile(path string) (func(context.Context) (string, error), error) {
 	token, err := readToken(path)
 	if err != nil {

@@ -24,10 +24,9 @@ func savedAs(t *testing.T, e encoding.Encoding, text string) string {
 func TestASiteIsReadAsWindowsSavesIt(t *testing.T) {
 	t.Parallel()
 	for name, e := range map[string]encoding.Encoding{
-		"UTF-8 with a mark":     unicode.UTF8BOM,
-		"UTF-16":                unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
-		"UTF-16 without a mark": unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
-		"Windows-1252":          charmap.Windows1252,
+		"UTF-8 with a mark": unicode.UTF8BOM,
+		"UTF-16":            unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
+		"Windows-1252":      charmap.Windows1252,
 	} {
 		h, err := gateway.Open(nil, siteOf(t, map[string]string{
 			"site.yaml":        savedAs(t, e, "routes:\n  GET /: {page: a.html}\n"),
@@ -57,8 +56,8 @@ func TestOtherEncodingsAreMistakes(t *testing.T) {
 	}))
 	want := `pages/a.html: line 2 is neither UTF-8 nor Windows-1252: save the file as UTF-8
 pages/b.html: has the encoding windows-1250: save the file as UTF-8
-pages/c.html: is neither UTF-8 nor valid UTF-16: save the file as UTF-8
-site.yaml: line 2 is not UTF-8, but perhaps Windows-1252 (ANSI): save the file as UTF-8`
+pages/c.html: line 1 has a NUL byte, as binary data and UTF-16 without a byte-order mark have: save the file as UTF-8
+site.yaml: line 2 is not UTF-8: save the file as UTF-8`
 	if err == nil || err.Error() != want {
 		t.Errorf("got:\n%v\nwant:\n%s", err, want)
 	}

@@ -304,6 +304,7 @@ var external = map[string][]string{
 	"golang.org/x/oauth2":                    {"server/login"},
 	"github.com/go-jose/go-jose/v4":          {"server/login"},
 	"go.yaml.in/yaml/v4":                     {"schema/check", "gateway/internal/sitedef", "server", "cmd/..."},
+	"golang.org/x/text":                      {"internal/base/textfile", "gateway/...", "cmd/..."},
 	"github.com/santhosh-tekuri/jsonschema":  {"schema/check"},
 	"github.com/ncruces/go-sqlite3":          {"cmd/edri/internal/sqldb"},
 	"github.com/google/jsonschema-go":        {"schema/check"},

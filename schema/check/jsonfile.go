@@ -2,13 +2,12 @@ package check
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/json"
 	"strconv"
 	"strings"
-	"unicode/utf16"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 // parseText returns the values of a types file. Text that is JSON is read as JSON: YAML takes most
@@ -17,35 +16,20 @@ func parseText(name string, text []byte) (*document, any, error) {
 	if len(text) > MaxFileBytes {
 		return nil, nil, event.TooLarge("types file in bytes", int64(len(text)), MaxFileBytes)
 	}
-	plain := toUTF8(text)
+	plain, err := textfile.Decode(text)
+	if err != nil {
+		return nil, nil, event.Errorf(event.CodeInvalid, "%s: %v", name, err)
+	}
 	r := newReader(plain, maxFileLevels)
 	if v, ok := r.value(); ok && r.end() {
 		return &document{name, func(place string) int { return lineInJSON(plain, place) }}, v, nil
 	}
 	if !json.Valid(plain) {
-		if d, v, err := parseYAML(name, text); err == nil || !strings.HasSuffix(name, ".json") {
+		if d, v, err := parseYAML(name, plain); err == nil || !strings.HasSuffix(name, ".json") {
 			return d, v, err
 		}
 	}
 	return nil, nil, event.Errorf(event.CodeInvalid, "%s:%d: %s", name, r.line(), event.AsError(r.err).Message)
-}
-
-// toUTF8 returns a text without its byte order mark. Windows writes one, and often UTF-16.
-func toUTF8(text []byte) []byte {
-	var order binary.ByteOrder
-	switch {
-	case len(text)%2 == 0 && bytes.HasPrefix(text, []byte("\xff\xfe")):
-		order = binary.LittleEndian
-	case len(text)%2 == 0 && bytes.HasPrefix(text, []byte("\xfe\xff")):
-		order = binary.BigEndian
-	default:
-		return bytes.TrimPrefix(text, []byte("\ufeff"))
-	}
-	units := make([]uint16, len(text)/2-1)
-	for i := range units {
-		units[i] = order.Uint16(text[2+2*i:])
-	}
-	return []byte(string(utf16.Decode(units)))
 }
 
 // lineInJSON returns the line of a place in a valid text; of one that is not there, the line of its parent.

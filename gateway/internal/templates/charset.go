@@ -2,7 +2,6 @@ package templates
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -32,8 +31,9 @@ func Decode(name string, file []byte) ([]byte, error) {
 	case err == nil, binary && !strings.HasSuffix(name, ".html"): // such as Thumbs.db, which no route shows
 		return text, nil
 	case binary:
-		return nil, errors.New("is neither UTF-8 nor valid UTF-16: save the file as UTF-8")
+		return nil, err
 	}
+	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	if m := declaredCharset.FindSubmatch(text); m != nil && !slices.Contains(western, strings.ToLower(string(m[1]))) {
 		return nil, fmt.Errorf("has the encoding %s: save the file as UTF-8", m[1])
 	}

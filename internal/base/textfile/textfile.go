@@ -1,80 +1,105 @@
 package textfile
 
 import (
+	"bufio"
 	"bytes"
-	"encoding/binary"
+	"errors"
 	"fmt"
-	"strings"
-	"unicode/utf16"
+	"io"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
-// Byte-order marks.
-const (
-	markUTF8   = "\xef\xbb\xbf"
-	markBig    = "\xfe\xff"
-	markLittle = "\xff\xfe"
-)
-
-// EncodingError says that a file is neither UTF-8 nor UTF-16.
+// EncodingError says that a file is no text in the expected encoding.
 type EncodingError struct {
-	Line int // of the first byte that is not UTF-8
+	Line    int    // of the first bad byte, from 1
+	Problem string // such as "is not UTF-8"
+	Cut     bool   // the file ends within a character of UTF-8
 }
 
 // Error implements error. It quotes nothing, because the file may hold a secret.
 func (e *EncodingError) Error() string {
-	return fmt.Sprintf("line %d is not UTF-8, but perhaps Windows-1252 (ANSI): save the file as UTF-8", e.Line)
+	return fmt.Sprintf("line %d %s: save the file as UTF-8", e.Line, e.Problem)
 }
 
-// Decode returns a text file in UTF-8 without a byte-order mark. It reads UTF-8 and UTF-16, with or
-// without a mark. For any other encoding it returns the bytes after the mark, and an *EncodingError.
+// NewReader returns the text of r in UTF-8, without a byte-order mark. A text without a mark has the given encoding,
+// or UTF-8 if that is nil. The reader returns the text up to the first bad byte or NUL, and then an *EncodingError.
+// NewReader waits for the first byte.
+func NewReader(r *bufio.Reader, unmarked encoding.Encoding) io.Reader {
+	first, _ := r.Peek(1) // an error comes again at the next read
+	return transform.NewReader(r, newDecoder(first, unmarked))
+}
+
+// Decode is NewReader for a whole file in memory. With an error, it returns b itself.
 func Decode(b []byte) ([]byte, error) {
-	if len(b) >= 2 && (b[0] == 0) != (b[1] == 0) { // UTF-16 that begins with an ASCII character
-		if text, ok := fromUTF16(b, b[0] == 0); ok {
-			return text, nil
-		}
+	text, _, err := transform.Bytes(newDecoder(b, nil), b)
+	if err != nil {
+		return b, err
 	}
-	b = bytes.TrimPrefix(Unmark(b), []byte(markUTF8))
-	if utf8.Valid(b) {
-		return b, nil
-	}
-	wrong := &EncodingError{}
-	for line := range bytes.Lines(b) {
-		wrong.Line++
-		if !utf8.Valid(line) {
-			break
-		}
-	}
-	return b, wrong
+	return text, nil
 }
 
 // Unmark is Decode for data that may be binary. It converts only valid text that begins with a
 // byte-order mark, and returns all other data unchanged.
 func Unmark(b []byte) []byte {
-	if text, ok := bytes.CutPrefix(b, []byte(markUTF8)); ok && utf8.Valid(text) {
-		return text
-	}
-	if big := bytes.HasPrefix(b, []byte(markBig)); big || bytes.HasPrefix(b, []byte(markLittle)) {
-		if text, ok := fromUTF16(b[len(markBig):], big); ok {
-			return text
-		}
+	if len(b) > 0 && b[0] >= firstByteOfUTF8Mark {
+		b, _ = Decode(b)
 	}
 	return b
 }
 
-// fromUTF16 reports false for binary data.
-func fromUTF16(b []byte, bigEndian bool) ([]byte, bool) {
-	if len(b)%2 != 0 {
-		return nil, false
+const (
+	firstByteOfUTF8Mark = 0xef
+	// firstByteOfUTF16Mark is 0xfe or 0xff. UTF-8 has neither.
+	firstByteOfUTF16Mark = 0xfe
+)
+
+func newDecoder(firstBytes []byte, unmarked encoding.Encoding) transform.Transformer {
+	check := &checker{converted: unmarked != nil || len(firstBytes) > 0 && firstBytes[0] >= firstByteOfUTF16Mark}
+	if unmarked == nil {
+		unmarked = encoding.Nop
 	}
-	var order binary.ByteOrder = binary.LittleEndian
-	if bigEndian {
-		order = binary.BigEndian
+	return transform.Chain(unicode.BOMOverride(unmarked.NewDecoder()), check)
+}
+
+// checker copies valid UTF-8 without NUL, and counts its lines.
+type checker struct {
+	transform.NopResetter
+	converted bool // from another encoding, whose decoder has written U+FFFD for bad bytes
+	lines     int  // ended so far, by LF, CR LF or CR
+	afterCR   bool
+}
+
+// Transform implements transform.Transformer.
+func (c *checker) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
+	_, good, err := encoding.UTF8Validator.Transform(dst, src, atEOF)
+	problem := ""
+	if errors.Is(err, encoding.ErrInvalidUTF8) {
+		problem = "is not UTF-8"
 	}
-	units := make([]uint16, len(b)/2)
-	for i := range units {
-		units[i] = order.Uint16(b[2*i:])
+	if at := bytes.IndexByte(src[:good], 0); at >= 0 {
+		good, problem = at, "has a NUL byte, as binary data and UTF-16 without a byte-order mark have"
 	}
-	text := string(utf16.Decode(units))
-	return []byte(text), !strings.ContainsAny(text, "\x00\ufffd")
+	if at := bytes.Index(src[:good], []byte("\ufffd")); c.converted && at >= 0 {
+		good, problem = at, "does not fit the file's encoding"
+	}
+	c.countLines(src[:good])
+	if problem != "" {
+		err = &EncodingError{Line: c.lines + 1, Problem: problem, Cut: !utf8.FullRune(src[good:])}
+	}
+	return good, good, err
+}
+
+func (c *checker) countLines(text []byte) {
+	if len(text) == 0 {
+		return
+	}
+	c.lines += bytes.Count(text, []byte("\n")) + bytes.Count(text, []byte("\r")) - bytes.Count(text, []byte("\r\n"))
+	if c.afterCR && text[0] == '\n' {
+		c.lines--
+	}
+	c.afterCR = text[len(text)-1] == '\r'
 }
