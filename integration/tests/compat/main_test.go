@@ -2,6 +2,7 @@
 // make compat:
 //
 //   - The stored data of every release opens: stored_data_test.go.
+//   - A file that a release has imported stores nothing twice: import_test.go.
 //   - The last release's cluster is upgraded under the load of its own clients: upgrade_test.go.
 //   - With a held feature level, that upgrade can be taken back: rollback_test.go.
 //   - The last release's manual works with today's code: pages_test.go, and exceptions_test.go for deliberate breaks.

@@ -7,9 +7,6 @@ var (
 	ChangedCallInput        = Warning{Code: "changed-call-input"}
 	ChangedValue            = Warning{Code: "changed-value"}
 	ChangedWait             = Warning{Code: "changed-wait"}
-	CSVColumnType           = Warning{Code: "csv-column-type"}
-	CSVEncoding             = Warning{Code: "csv-encoding"}
-	CSVLayout               = Warning{Code: "csv-layout"}
 	DeletedEvents           = Warning{Code: "deleted-events"}
 	DeletionConsequence     = Warning{Code: "deletion-consequence"}
 	DoubtfulStart           = Warning{Code: "doubtful-start"}
@@ -23,9 +20,6 @@ var (
 	FailedRunDiffers        = Warning{Code: "failed-run-differs"}
 	HeartbeatDetailsLost    = Warning{Code: "heartbeat-details-lost"}
 	HiddenStream            = Warning{Code: "hidden-stream"}
-	ImportAddsTimes         = Warning{Code: "import-adds-times"}
-	ImportChangesType       = Warning{Code: "import-changes-type"}
-	ImportRepeatsRows       = Warning{Code: "import-repeats-rows"}
 	JSONColumnType          = Warning{Code: "json-column-type"}
 	LossyValue              = Warning{Code: "lossy-value"}
 	ScheduleEnded           = Warning{Code: "schedule-ended"}

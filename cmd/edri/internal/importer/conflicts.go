@@ -1,73 +1,91 @@
 package importer
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/edri-io/edri/client"
 )
 
-// A producer's progress also passes the lines that had an id conflict. To report them again, a repeated import
+// A producer's progress also passes the lines that the cluster has refused. To report them again, a repeated import
 // compares the lines that it skips with the history. It sends none of them, so purged events do not come back.
 //
-// A row of a table is different: other flags or later rows change its event, although the row is stored. So the rows
-// are compared only if an earlier run may have had a conflict. Such a run creates a second producer, whose name ends
-// in conflictsSuffix, unless it is interrupted.
-const conflictsSuffix = "-conflicts"
+// A run leaves a further producer name as a note of the lines to compare. These suffixes follow the import's own name.
+const (
+	refusedSuffix   = "-refused-%d-%d" // the first and the last refused line
+	conflictsSuffix = "-conflicts"     // results were lost, so any line may have had an id conflict
+)
+
+var errLacking = errors.New("the cluster has refused this event in an earlier import, or has deleted it since")
+
+// span is a range of lines with both ends. Zero is empty.
+type span struct{ first, last uint64 }
+
+func (s *span) add(line uint64) {
+	s.first, s.last = min(cmp.Or(s.first, line), line), max(s.last, line)
+}
 
 // progress is what the cluster knows of the earlier runs of an import.
 type progress struct {
 	done      mark
-	conflicts bool // the second producer exists
+	refused   []span
+	conflicts bool // any line may have had an id conflict
 }
 
 // progressOf reads the progress under a name without creating that name.
 func progressOf(ctx context.Context, c *client.Client, name string) (found progress, _ error) {
 	for p, err := range c.Producers(ctx, name, client.Linearizable) {
-		switch {
-		case err != nil:
+		if err != nil {
 			return found, err
-		case p.Name == name:
-			found.done = markOf(p.Last)
-		case p.Name == name+conflictsSuffix:
-			found.conflicts = true
 		}
+		suffix := strings.TrimPrefix(p.Name, name)
+		var s span
+		if _, err := fmt.Sscanf(suffix, refusedSuffix, &s.first, &s.last); err == nil {
+			found.refused = append(found.refused, s)
+		}
+		if suffix == "" {
+			found.done = markOf(p.Last)
+		}
+		found.conflicts = found.conflicts || suffix == conflictsSuffix
 	}
 	return found, nil
 }
 
-// rechecks reports whether the skipped lines are compared with the history.
-func (im *Import) rechecks() bool {
-	return im.cfg.Producer == "" && (im.table == nil || im.earlier.conflicts || im.mayHaveMissedConflicts())
+// comparesAll reports whether each skipped line is checked for a conflict. That would make each import of a growing input
+// read the history. And other flags or later rows change the event of a row, although the row is stored. So rows are
+// checked only if an import of these very rows has ended early, unless they are numbered: no other file has such ids.
+func (im *Import) comparesAll() bool {
+	endedEarly := !im.numbersRows() && im.isFirstVersion() && im.earlier.done.line < im.table.Count
+	return im.earlier.conflicts || im.cfg.Producer == "" && (im.table == nil || endedEarly)
 }
 
-// mayHaveMissedConflicts reports whether an import of these very rows ended before the last row, and so perhaps before
-// it saw a conflict. An import also ends there if the last row is bad, so another version of the file does not count.
-// Nor do numbered rows, whose ids no other file has.
-func (im *Import) mayHaveMissedConflicts() bool {
-	return !im.numbersRows() && im.isFirstVersion() && im.earlier.done.line < im.table.Count
-}
-
-// rememberConflicts makes the later imports of a table compare its rows with the history.
-func (im *Import) rememberConflicts(ctx context.Context, c *client.Client) {
-	if im.table == nil || im.cfg.Producer != "" || im.earlier.conflicts {
-		return
+// remember leaves the notes for later imports, also after an interruption.
+func (im *Import) remember(ctx context.Context, c *client.Client, sd *sender) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastLookWithin)
+	defer cancel()
+	note := func(suffix string) {
+		if p, err := c.Producer(ctx, im.producer+suffix); err != nil {
+			im.cfg.Note("a repeated import may not report the refused lines again: %v", err)
+		} else {
+			p.Close()
+		}
 	}
-	im.earlier.conflicts = true
-	p, err := c.Producer(ctx, im.producer+conflictsSuffix)
-	if err != nil {
-		im.cfg.Note("a repeated import may not report id conflicts again: %v", err)
-		return
+	if sd.refused.last > 0 {
+		note(fmt.Sprintf(refusedSuffix, sd.refused.first, sd.refused.last))
 	}
-	p.Close()
+	if sd.total.Unconfirmed > 0 && im.table != nil && !im.numbersRows() {
+		note(conflictsSuffix)
+	}
 }
 
-// recheck counts the lines of a batch that earlier runs have executed, and reports those with an id conflict.
+// recheck counts the lines of a batch that earlier runs have executed, and reports those that were refused.
 // They never end a strict import, which could otherwise not continue.
 func (sd *sender) recheck(ctx context.Context, b *batch) error {
 	results, err := sd.skipped.compare(ctx, b.lines)
-	if err == nil && sd.twins {
-		err = sd.skipped.acceptTwins(ctx, b.lines, results)
-	}
 	if err == nil {
 		err = sd.acceptSpellings(ctx, b.lines, results)
 	}
@@ -75,14 +93,24 @@ func (sd *sender) recheck(ctx context.Context, b *batch) error {
 		return err
 	}
 	for i, r := range results {
-		if r.Err == nil {
+		l := &b.lines[i]
+		noted := slices.ContainsFunc(sd.earlier.refused, func(s span) bool { return s.first <= l.number && l.number <= s.last })
+		var bad reject
+		switch {
+		case r.Err != nil && (noted || sd.earlier.conflicts):
+			bad = l.refused(r.Err)
+		case r.Err == nil && !r.Duplicate && noted:
+			bad = l.refused(errLacking)
+		default:
 			sd.total.Skipped++
 			continue
 		}
-		conflict := b.lines[i].refused(r.Err)
-		conflict.again = true
+		if !noted {
+			sd.refused.add(l.number)
+		}
+		bad.again = true
 		sd.total.Bad++
-		sd.report(conflict)
+		sd.report(bad)
 	}
 	return nil
 }

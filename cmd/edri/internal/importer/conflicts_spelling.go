@@ -36,7 +36,7 @@ func (sd *sender) acceptSpellings(ctx context.Context, lines []line, results []c
 		for r.Next() {
 			stored := r.Event()
 			for _, i := range conflicts[stored.Position] {
-				if lines[i].isSpellingOf(&stored) {
+				if lines[i].isSpellingOf(&stored, sd.twins) {
 					results[i] = client.OpResult{Appended: client.Appended{Position: stored.Position, Duplicate: true}}
 				}
 			}
@@ -49,11 +49,15 @@ func (sd *sender) acceptSpellings(ctx context.Context, lines []line, results []c
 	return nil
 }
 
-func (l *line) isSpellingOf(stored *event.Recorded) bool {
+// isSpellingOf compares a line with a stored event. With twins, it also ignores whether an event has or lacks the content
+// type application/json. Parquet files do not record that difference.
+func (l *line) isSpellingOf(stored *event.Recorded, twins bool) bool {
 	stream, e, _ := l.op.Appends()
-	if !event.IsJSONType(e.DataContentType) || filter.CanonicalJSON(e.Data) != filter.CanonicalJSON(stored.Data) {
-		return false
+	if twins && e.DataContentType+stored.DataContentType == "application/json" {
+		e.DataContentType = stored.DataContentType
 	}
-	e.Data = stored.Data
+	if event.IsJSONType(e.DataContentType) && filter.CanonicalJSON(e.Data) == filter.CanonicalJSON(stored.Data) {
+		e.Data = stored.Data
+	}
 	return e.Fingerprint() == stored.Fingerprint() && cmp.Or(stream, e.Subject, e.Source) == stored.Stream
 }

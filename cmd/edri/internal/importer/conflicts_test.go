@@ -16,10 +16,12 @@ func TestARepeatedImportReportsIDConflictsAgain(t *testing.T) {
 	for name, test := range map[string]struct {
 		header, line string
 		isTable      bool
+		producer     string
 	}{
-		"CloudEvents": {"", `{"specversion":"1.0","id":"%d","source":"/s","type":"sale"}`, false},
-		"CSV":         {"id\n", "%d", true},
-		"records":     {"", `{"id":%d}`, true},
+		"CloudEvents": {"", `{"specversion":"1.0","id":"%d","source":"/s","type":"sale"}`, false, ""},
+		"named":       {"", `{"specversion":"1.0","id":"%d","source":"/s","type":"sale"}`, false, "mine"},
+		"CSV":         {"id\n", "%d", true, ""},
+		"records":     {"", `{"id":%d}`, true, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -28,10 +30,11 @@ func TestARepeatedImportReportsIDConflictsAgain(t *testing.T) {
 				text += fmt.Sprintf(test.line+"\n", id)
 			}
 			cfg := s.file("a", text, byID)
+			cfg.Producer = test.producer
 			if !test.isTable {
 				cfg.Table = nil
 			}
-			for _, id := range []string{"1", "4"} {
+			for _, id := range []string{"3", "4"} {
 				must(s.Append(ctx, "other", event.ExpectAny, event.Event{ID: id, Source: "/s", Type: "other"}))
 			}
 			if got := must(s.run(ctx, cfg)); got.Stored != 3 || got.Bad != 2 {
@@ -50,7 +53,7 @@ func TestARepeatedImportReportsIDConflictsAgain(t *testing.T) {
 
 func TestRowsThatOnlyConvertDifferentlyAreNoConflicts(t *testing.T) {
 	t.Parallel()
-	s, o := newSite(t), table.Options{Type: "sale", IDColumn: "id"}
+	s, o := newSite(t), table.Options{Type: "sale", IDColumn: "id", Changes: []string{"zip"}}
 	must(s.run(t.Context(), s.file("a", "id,zip\n1,10115\n", o)))
 	if got := must(s.run(t.Context(), s.file("a", "id,zip\n1,10115\n2,01067\n", o))); got.Stored != 1 || got.Bad != 0 {
 		t.Errorf("a new type gives %+v", got)
@@ -76,7 +79,7 @@ func TestAnInterruptedTableReportsItsConflictsAgain(t *testing.T) {
 	if err == nil || !strings.HasPrefix(first.Producer, tablePrefix) {
 		t.Fatalf("the interrupted import gives %+v, %v", first, err)
 	}
-	check(s.DeleteProducer(t.Context(), first.Producer+conflictsSuffix)) // as if the process had been killed before
+	check(s.DeleteProducer(t.Context(), first.Producer+"-refused-1-1")) // as if the process had been killed before
 	cfg.Note = nil
 	for range 2 {
 		if got := must(s.run(t.Context(), cfg)); got.Bad != 1 {
@@ -96,7 +99,7 @@ func TestABadLastRowMakesNoConflictsOfTheRowsBeforeIt(t *testing.T) {
 		"completed": {`{"id":1,"zip":10115}` + "\n{", `{"id":1,"zip":10115}` + "\n" + `{"id":2}`, table.Options{IDColumn: "id", Strings: []string{"zip"}}},
 		"accepted":  {"n,zip\n?,10115\n2", "n,zip\n?,10115\n2", table.Options{ShortRows: true, Nulls: []string{"?"}}},
 	} {
-		test.with.Type = name
+		test.with.Type, test.with.Changes = name, []string{"zip"}
 		if got := must(s.run(t.Context(), s.file(name, test.first, table.Options{Type: name, IDColumn: test.with.IDColumn}))); got.Stored != 1 || got.Bad != 1 {
 			t.Fatalf("%s: the first import gives %+v", name, got)
 		}

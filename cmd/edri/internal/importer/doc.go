@@ -6,12 +6,12 @@
 // calls Run commits several batches at once (sender.go) and collects the bad lines (rejected.go).
 // Rows of Parquet (parquet.go) and of tables (table.go) become lines of JSON first. A table is CSV, or
 // has plain JSON records (records.go). Its rows without ids get their ids from the producer name
-// (table_names.go). A table is read whole and compared with the stored events (stored.go) before the first
-// commit, so all of its warnings come before anything is stored.
+// (table_names.go). A table is read whole before the first commit, and is compared with the stored events' types
+// (stored.go) and rows (repeats.go). If it can mean two things, nothing is stored.
 //
 // Two things keep an event from being stored twice. Each commit saves its last line under a
 // producer name (producer.go), so an import continues after any failure (recover.go). And events
 // that are older than the deduplication window are looked up in the history first (history.go, known.go).
-// A repeated import finds the id conflicts of the lines that it skips in the history too (conflicts.go).
+// A repeated import finds the refused lines among those that it skips in the history too (conflicts.go).
 // An import stays in one epoch: after a restore it fails, and names the lost lines (restore.go).
 package importer

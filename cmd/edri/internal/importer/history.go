@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"iter"
-	"math"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -29,8 +28,7 @@ type history struct {
 	// anyTime: the input's times say nothing of commits. A table's may be the dates of bookings.
 	anyTime bool
 
-	asked       bool // the cluster has told the next four fields
-	checked     bool // the cluster holds commits to the invariant
+	asked       bool // the cluster has told the next three fields
 	window      uint64
 	first, last event.Position // of the history, as far as this import knows
 	looked      event.Position // up to here events are read
@@ -52,8 +50,8 @@ type historian interface {
 }
 
 const (
-	// unknownWindow is the window of clusters that do not tell it.
-	unknownWindow = 1_000_000
+	// slowRead is the number of events from which the user is told of a read.
+	slowRead = 1_000_000
 	// maxSources is how many sources are read one by one; for more, all events are.
 	maxSources = 16
 	// early is how long before an event's own time it may have been committed: clocks
@@ -144,7 +142,7 @@ func (h *history) readTo(ctx context.Context, to event.Position) error {
 	if to <= h.looked {
 		return nil
 	}
-	if n := to - h.looked; n > unknownWindow {
+	if n := to - h.looked; n > slowRead {
 		h.note("checking for duplicates among %d events that are older than the deduplication window", n)
 	}
 	for source, since := range h.since {
@@ -165,21 +163,10 @@ func (h *history) ask(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	h.asked, h.checked, h.window = true, r.Window > 0, cmp.Or(r.Window, unknownWindow)
+	h.asked, h.window = true, r.Window
 	h.first, h.last = r.First, max(h.last, r.Last)
 	h.looked = max(h.looked, max(h.first, 1)-1)
 	return nil
-}
-
-// everything is searched where the cluster does not check it.
-const everything = math.MaxUint64
-
-// searched is up to where the events of the next batch were looked for.
-func (h *history) searched() event.Position {
-	if !h.checked {
-		return everything
-	}
-	return h.looked
 }
 
 // overtaken says that the cluster has refused a batch: others have appended so much that

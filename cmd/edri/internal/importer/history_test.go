@@ -72,10 +72,10 @@ func TestEveryEventIsInTheWindowOrWasRead(t *testing.T) {
 			// This batch and all that may be under way before it.
 			underway := h.depth() * maxBatchLines
 			begins := max(len(f.events)+underway-maxBatchLines-int(window), 0) + 1
-			if int(h.searched())+1 < begins {
-				t.Fatalf("window %d, batch %d: searched up to %d, the window may begin at %d", window, batch, h.searched(), begins)
+			if int(h.looked)+1 < begins {
+				t.Fatalf("window %d, batch %d: searched up to %d, the window may begin at %d", window, batch, h.looked, begins)
 			}
-			if r, ok := found[0]; ok != (batch*700 < int(h.searched())) || ok && (!r.Duplicate || int(r.Position) != batch*700+1) {
+			if r, ok := found[0]; ok != (batch*700 < int(h.looked)) || ok && (!r.Duplicate || int(r.Position) != batch*700+1) {
 				t.Errorf("window %d, batch %d: found %+v, %v", window, batch, r, ok)
 			}
 			if _, ok := found[1]; ok {

@@ -7,13 +7,15 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
+
+	"golang.org/x/text/encoding"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/export"
 	"github.com/edri-io/edri/cmd/edri/internal/table"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // Config says what to import. Errors name Producer, Rejected and Strict as flags.
@@ -26,11 +28,15 @@ type Config struct {
 	Rejected string
 	Strict   bool // stop at the first bad line
 	Quiet    bool // leave out the note that a large file is being hashed
-	// KeepTimes gives no time to exported events that have none.
-	KeepTimes bool
+	// Encoding is that of an input that is not UTF-8 and has no byte-order mark. Default: such an input is refused.
+	Encoding encoding.Encoding
+	// KeepTimes gives no time to exported events that have none. AddTimes gives them one even in a restored cluster.
+	KeepTimes, AddTimes bool
 	// Table is set if the input is CSV, or has plain JSON records.
 	Table *table.Options
-	// FailOnWarning stores nothing if there is a warning about the table's columns or encoding, unless Silence has it.
+	// NewRows stores a table's rows as new events, even if they resemble stored rows.
+	NewRows bool
+	// FailOnWarning stores nothing if there is a warning about the table's columns, unless Silence has it.
 	FailOnWarning bool
 
 	// Note writes one line for the user. Required.
@@ -41,33 +47,27 @@ type Config struct {
 	Silence string
 }
 
-func (cfg Config) newReporter() warnings.Reporter {
-	return warnings.Reporter{Logger: warnings.Lines(func(line string) { cfg.Note("warning: %s", line) }), Silence: cfg.Silence}
-}
-
 // Import is one import of one input.
 type Import struct {
 	cfg      Config
 	in       *input
-	table    *table.Table // nil unless the input is CSV or has plain JSON records
+	content  *io.SectionReader // nil for a folder, and for a pipe that is read only once
+	encoding encoding.Encoding // nil: UTF-8, or a byte-order mark
+	table    *table.Table      // nil unless the input is CSV or has plain JSON records
 	producer string
-	earlier  progress // of a table
-	warned   int      // warnings about the table that were not silenced
+	earlier  progress
 	meter    meter
 }
 
-// Open opens the input. Without Config.Producer it reads the file once, to derive that name.
-// It always reads a table once. ctx also ends later reads of a table.
+// Open opens the input, and reads a file or a table once to check it. Without Config.Producer it reads a file of
+// events again, to derive that name. ctx also ends later reads of a table.
 func Open(ctx context.Context, cfg Config) (*Import, error) {
 	in, err := openInput(ctx, cfg.Path, cfg.Stdin)
 	if err != nil {
 		return nil, err
 	}
 	im := &Import{cfg: cfg, in: in, meter: meter{size: in.size}}
-	if cfg.Table != nil {
-		err = im.scanTable(ctx)
-	}
-	if err == nil {
+	if err = im.check(ctx); err == nil {
 		im.producer, err = im.ownName(ctx)
 	}
 	if err != nil {
@@ -75,6 +75,32 @@ func Open(ctx context.Context, cfg Config) (*Import, error) {
 		return nil, err
 	}
 	return im, nil
+}
+
+// check chooses the encoding and scans a table. It leaves a pipe of events unread, unless an encoding is given.
+func (im *Import) check(ctx context.Context) (err error) {
+	switch {
+	case im.in.parts != nil && im.cfg.Table != nil:
+		return errNoTable
+	case im.in.file == nil && im.cfg.Table == nil && im.cfg.Encoding == nil, im.in.parts != nil:
+		return nil
+	}
+	if im.content, err = im.in.content(ctx, im.in.reader); err != nil {
+		return err
+	}
+	if im.in.isPipe() {
+		im.in.reader = im.content
+	}
+	if im.cfg.Encoding != nil && im.readText(ctx) != nil {
+		im.encoding = im.cfg.Encoding
+	}
+	if im.cfg.Table != nil {
+		return im.scanTable(ctx)
+	}
+	if err := im.readText(ctx); err != nil && !isCut(err) {
+		return askForEncoding(err)
+	}
+	return nil
 }
 
 // ownName returns the producer name, as far as it is known without the cluster.
@@ -95,10 +121,14 @@ func (im *Import) Progress(took time.Duration) string { return im.meter.text(too
 // Run stores the events that the cluster lacks. Call it once. The summary is valid after an
 // error too. Bad lines are counted, and are an error only with Config.Strict.
 func (im *Import) Run(ctx context.Context, c *client.Client) (Summary, error) {
+	var err error
 	if im.table != nil {
-		if err := im.checkTable(ctx, c); err != nil {
-			return Summary{}, err
-		}
+		err = im.checkTable(ctx, c)
+	} else {
+		im.earlier, err = progressOf(ctx, c, im.producer)
+	}
+	if err != nil {
+		return Summary{}, err
 	}
 	o := opener{client: c, name: im.producer, summed: im.cfg.Producer != ""}
 	total, err := im.once(ctx, &o)
@@ -125,22 +155,6 @@ func (im *Import) Run(ctx context.Context, c *client.Client) (Summary, error) {
 	return total, err
 }
 
-// checkTable compares a table with the earlier imports and the stored events. It changes nothing in the cluster.
-func (im *Import) checkTable(ctx context.Context, c *client.Client) (err error) {
-	if im.cfg.Producer == "" {
-		if im.producer, err = im.adoptName(ctx, c); err != nil {
-			return err
-		}
-	}
-	if im.earlier, err = progressOf(ctx, c, im.producer); err != nil {
-		return err
-	}
-	if err := im.compareWithStored(ctx, c, im.earlier.done); err != nil {
-		return err
-	}
-	return im.checkWarnings()
-}
-
 // units begins to read the input. unit is "line", "event" or "row".
 func (im *Import) units(ctx context.Context) (_ units, unit string, _ error) {
 	switch {
@@ -150,16 +164,20 @@ func (im *Import) units(ctx context.Context) (_ units, unit string, _ error) {
 	case im.in.parts != nil:
 		return &parquetUnits{parts: im.in.parts}, "event", nil
 	}
-	var plain bool
+	var packed bool
 	text, err := interruptibly(ctx, func() (text *bufio.Reader, err error) { // waits for the first bytes
-		text, plain, err = textOf(im.in.reader)
+		text, packed, err = textOf(im.in.reader, im.encoding)
+		if err == nil {
+			_ = beginning(text, int(min(max(im.in.size, 1), inputBuffer))) // a pipe has no size
+		}
 		return text, err
 	})
 	if err != nil {
 		return nil, "", err
 	}
-	switch begin := beginning(text, text.Buffered()); {
-	case isParquet(begin) && !plain:
+	begin := beginning(text, text.Buffered())
+	switch {
+	case isParquet(begin) && packed:
 		return nil, "", errors.New("the input is a compressed Parquet file: unpack it first")
 	case isParquet(begin):
 		im.meter.forgetSize()
@@ -169,16 +187,16 @@ func (im *Import) units(ctx context.Context) (_ units, unit string, _ error) {
 		}
 		events, err := export.NewReader(content, content.Size())
 		return &parquetUnits{events: events}, "event", err
-	case isNamedTable(im.in.path, begin):
+	case isTable(im.in.path, begin):
 		return nil, "", errCSV
-	case !plain:
+	case packed:
 		im.meter.forgetSize()
 	}
-	u, lines, err := unitsOf(text)
+	u, lines := unitsOf(text, begin)
 	if lines {
-		return u, "line", err
+		return u, "line", nil
 	}
-	return u, "event", err
+	return u, "event", nil
 }
 
 // once goes through the input from its beginning.
@@ -190,19 +208,17 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	o.lines = unit == "line"
 	o.summed = o.summed || !o.lines // earlier versions counted lines
 	bad := rejects{note: im.cfg.Note, printable: im.cfg.Printable, unit: unit, path: im.in.rejectedPath(im.cfg.Rejected)}
-	report := func(r reject) {
-		if event.CodeOf(r.why) == event.CodeIDConflict {
-			im.rememberConflicts(ctx, o.client)
-		}
-		bad.add(r)
-	}
 	sd := &sender{
-		open: o.open, openRead: o.client.OpenRead, in: u, strict: im.cfg.Strict, report: report, meter: &im.meter,
-		times:   addedTimes{off: im.cfg.KeepTimes, reporter: im.cfg.newReporter()},
+		open: o.open, openRead: o.client.OpenRead, in: u, strict: im.cfg.Strict, report: bad.add, meter: &im.meter,
+		keepTimes: im.cfg.KeepTimes, earlier: im.earlier,
 		history: &history{cluster: o.client, note: im.cfg.Note, anyTime: im.table != nil},
 	}
 	defer sd.history.known.close()
-	if im.rechecks() {
+	if !im.cfg.AddTimes {
+		sd.checkTimes = sync.OnceValue(func() error { return checkUnrestored(ctx, o.client) })
+	}
+	sd.earlier.conflicts = im.comparesAll()
+	if sd.earlier.conflicts || len(sd.earlier.refused) > 0 {
 		sd.skipped = &history{cluster: o.client, note: im.cfg.Note, anyTime: true}
 		defer sd.skipped.known.close()
 	}
@@ -210,9 +226,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	_, sd.twins = u.(*parquetUnits)
 	err = sd.run(ctx)
 	bad.close()
-	if err == nil && sd.total.Unconfirmed > 0 && !im.numbersRows() { // the lost results may have been conflicts
-		im.rememberConflicts(ctx, o.client)
-	}
+	im.remember(ctx, o.client, sd)
 	return sd.total, err
 }
 

@@ -36,7 +36,7 @@ func TestOddFilesAreReadInLinearTimeOrRefused(t *testing.T) {
 		"spaces before quotes":     {text: "a,b\nx," + repeat(" ", million) + "x" + repeat(`"`, million)},
 		"groups of digits":         {text: "a,b\nx,1" + repeat("'000", million)},
 		"spaces between digits":    {text: "a,b\nx,1" + repeat(" 000", million) + ".5"},
-		"a long foreign cell":      {text: "a,b\nx," + repeat("K\xf6ln ", many)},
+		"a long foreign cell":      {text: "a,b\nx," + repeat("K\xf6ln ", many), refusal: "--encoding"},
 		"short rows":               {text: numbered("c%d,") + "c\n" + repeat("x\n", many), refusal: "times the size of the file"},
 		"a long name":              {text: repeat("a", million/2) + "\n" + repeat("x\n", many), refusal: "times the size of the file"},
 		"too many columns":         {text: repeat("c,", million), refusal: "fit into an event"},

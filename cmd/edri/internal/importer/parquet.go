@@ -1,17 +1,13 @@
 package importer
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 
-	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/export"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
@@ -90,45 +86,4 @@ func (p *parquetUnits) read() (none event.Recorded, err error) {
 		return none, err
 	}
 	return p.events.Next()
-}
-
-// maxTwinSpan is how many positions one read of acceptTwins covers.
-const maxTwinSpan = 4 * maxBatchLines
-
-// acceptTwins turns conflicts into duplicates if the stored event differs only by having or lacking
-// the content type application/json. Parquet files do not record that difference.
-func (h *history) acceptTwins(ctx context.Context, lines []line, results []client.OpResult) error {
-	conflicts := map[event.Position]int{}
-	for i, r := range results {
-		if e := r.Err; e != nil && e.Code == event.CodeIDConflict && e.Position > 0 {
-			conflicts[e.Position] = i
-		}
-	}
-	for left := slices.Sorted(maps.Keys(conflicts)); len(left) > 0; {
-		n, _ := slices.BinarySearch(left, left[0]+maxTwinSpan)
-		for stored, err := range h.cluster.Fingerprints(ctx, client.Query{From: left[0], To: left[n-1], Consistency: client.AllowStale, MinPosition: left[n-1]}) {
-			if code := event.CodeOf(err); code == event.CodeCompacted || code == event.CodeDenied {
-				break // these conflicts stand
-			}
-			if err != nil {
-				return err
-			}
-			if i, ok := conflicts[stored.Position]; ok && lines[i].isTwinOf(stored) {
-				results[i] = client.OpResult{Appended: client.Appended{Position: stored.Position, Duplicate: true}}
-			}
-		}
-		left = left[n:]
-	}
-	return nil
-}
-
-func (l *line) isTwinOf(stored client.Fingerprinted) bool {
-	stream, e, _ := l.op.Appends()
-	switch e.DataContentType {
-	case "":
-		e.DataContentType = "application/json"
-	case "application/json":
-		e.DataContentType = ""
-	}
-	return e.Fingerprint() == stored.Fingerprint && cmp.Or(stream, e.Subject, e.Source) == string(stored.Stream)
 }

@@ -154,13 +154,7 @@ func (c *clientProducer) Commit(ctx context.Context, to mark, searched event.Pos
 	}
 	to.begun = c.last.begun
 	sequence := to.sequence()
-	var p *client.Pending
-	var err error
-	if searched == everything {
-		p, err = c.p.Commit(ctx, c.next, sequence, true, ops)
-	} else {
-		p, err = c.p.CommitSearched(ctx, searched, c.next, sequence, true, ops)
-	}
+	p, err := c.p.CommitSearched(ctx, searched, c.next, sequence, true, ops)
 	if err != nil {
 		return nil, err // a nil *Pending must not become a pending that is not nil
 	}

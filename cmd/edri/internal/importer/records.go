@@ -68,7 +68,7 @@ func cutRecords(text *bufio.Reader) func() (table.Value, error) {
 	var in units = newLineReader(text)
 	lines := true
 	if begin := beginning(text, inputBuffer); beginsAsJSON.Match(begin) {
-		in, lines = jsonUnits(text, begin)
+		in, lines = unitsOf(text, begin)
 	}
 	return func() (table.Value, error) {
 		unit, err := in.next()

@@ -109,11 +109,20 @@ func TestMemoryDoesNotGrowWithAnArrayOfRecords(t *testing.T) {
 	scanned := must(scan("-", table.Options{TypeColumn: "kind"}, func() (io.Reader, error) {
 		return io.MultiReader(strings.NewReader("["+body.String()[:warmUp]), probe, strings.NewReader(body.String()[warmUp:]), probe, strings.NewReader("{}]")), nil
 	}))
+	check(scanned.Decide(nil))
 	rows, err := scanned.Rows("")
 	for err == nil {
 		_, err = rows.Next()
 	}
 	if len(sizes) != 4 || max(sizes[1]-sizes[0], sizes[3]-sizes[2]) > 1<<18 || scanned.Count != 100_001 {
 		t.Errorf("the heap in each pass over %d records: %v", scanned.Count, sizes)
+	}
+}
+
+func TestALogMayEndWithinACharacter(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	if got, err := s.run(t.Context(), s.file("log", "{\"a\":1}\n{\"a\":\"\xc3", table.Options{Type: "t"})); err != nil || got.Stored != 1 || got.Bad != 1 {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -53,6 +53,7 @@ func (sd *sender) recover(ctx context.Context, failed *sent, cause error) error 
 		case refused && i == 0 && len(b.lines) == 1:
 			// Nothing but this line can be the reason. The next batch covers it.
 			sd.fruitless = 0
+			sd.refused.add(b.lines[0].number)
 			if err := sd.badLine(b.lines[0].refused(cause)); err != nil {
 				return err
 			}

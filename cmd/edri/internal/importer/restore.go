@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 )
 
@@ -58,4 +59,17 @@ func (s *Summary) nameLost(err error) error {
 		return fmt.Errorf("%w; it has all %s so far; import the whole input again to continue", errRestored, event.FormatCount(read, s.unit))
 	}
 	return fmt.Errorf("%w, and lacks %ss %d to %d; import the whole input again to store them", errRestored, s.unit, restored.kept+1, read)
+}
+
+// errTimes: an event's time is a part of the effect ids of its deliveries.
+var errTimes = errors.New("the input has exported events without a time, and this cluster was restored from a backup: " +
+	"give --keep-times if the restore has lost these events, so that their effect ids stay, or --add-times to give them the time of their first commit")
+
+// checkUnrestored is called before the import adds a time to an event.
+func checkUnrestored(ctx context.Context, c *client.Client) error {
+	status, err := c.Status(ctx)
+	if err == nil && len(status.Lineage) > 1 {
+		return errTimes
+	}
+	return err
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -32,16 +33,20 @@ type sender struct {
 	in      units
 	history *history
 	// skipped checks the lines of earlier runs for conflicts. If it is nil, they are only counted.
-	skipped *history
-	strict  bool
-	report  func(reject)
-	meter   *meter
-	times   addedTimes
-	twins   bool // see history.acceptTwins
+	skipped   *history
+	earlier   progress
+	strict    bool
+	report    func(reject)
+	meter     *meter
+	keepTimes bool
+	// checkTimes may forbid the times that the import adds. If it is nil, they are allowed.
+	checkTimes func() error
+	twins      bool // see line.isSpellingOf
 	// openRead reads the stored events for acceptSpellings. If it is nil, they are not compared.
 	openRead func(context.Context, client.Query) *client.Reader
 
-	total Summary
+	total   Summary
+	refused span // the lines that the cluster has refused in this run
 
 	p        producer
 	from     mark   // executed by earlier runs
@@ -81,7 +86,7 @@ func (sd *sender) run(ctx context.Context) error {
 	// One batch is being read while one waits to be sent.
 	incoming := make(chan found, 1)
 	ctx, stopReading := context.WithCancel(ctx)
-	reader := batcher{in: sd.in, done: sd.from, recheck: sd.skipped != nil, strict: sd.strict, keepTimes: sd.times.off, out: incoming}
+	reader := batcher{in: sd.in, done: sd.from, recheck: sd.skipped != nil, strict: sd.strict, keepTimes: sd.keepTimes, out: incoming}
 	go reader.run(ctx)
 	// A read of a terminal or pipe cannot be interrupted; the goroutine then ends
 	// with the process.
@@ -152,7 +157,9 @@ func (sd *sender) take(ctx context.Context, f found) error {
 	case f.batch != nil && f.batch.executed:
 		return sd.recheck(ctx, f.batch)
 	case f.batch != nil:
-		sd.times.warnOnce(f.batch)
+		if sd.checkTimes != nil && slices.ContainsFunc(f.batch.lines, func(l line) bool { return l.timed }) && sd.checkTimes() != nil {
+			return cmp.Or(sd.drain(ctx), sd.checkTimes())
+		}
 		sd.waiting = append(sd.waiting, f.batch)
 	}
 	return nil
@@ -209,7 +216,7 @@ func (sd *sender) send(ctx context.Context, b *batch) error {
 	if len(s.known) == len(b.lines) {
 		return sd.account(ctx, s, nil) // nothing is left that the cluster must know of
 	}
-	s.result, err = sd.p.Commit(ctx, b.end(), sd.history.searched(), s.ops())
+	s.result, err = sd.p.Commit(ctx, b.end(), sd.history.looked, s.ops())
 	if err != nil && len(sd.underway) > 0 {
 		// Most likely a batch under way has ended the producer, and its error is the
 		// reason. So those batches come first.
@@ -267,17 +274,13 @@ func (sd *sender) account(ctx context.Context, s *sent, results []client.OpResul
 		}
 		all[i] = r
 	}
-	if sd.twins {
-		if err := sd.history.acceptTwins(ctx, s.batch.lines, all); err != nil {
-			return err
-		}
-	}
 	if err := sd.acceptSpellings(ctx, s.batch.lines, all); err != nil {
 		return err
 	}
 	for i, r := range all {
 		switch {
 		case r.Err != nil:
+			sd.refused.add(s.batch.lines[i].number)
 			if err := sd.badLine(s.batch.lines[i].refused(r.Err)); err != nil {
 				return err
 			}

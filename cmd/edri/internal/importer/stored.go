@@ -2,6 +2,7 @@ package importer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/edri-io/edri/client"
@@ -15,50 +16,47 @@ const (
 	maxComparedBytes  = 32 << 20
 )
 
-// warn tells warnings about the input's columns or encoding.
-func (im *Import) warn(found ...warnings.Finding) {
-	reporter := im.cfg.newReporter()
-	for _, f := range found {
+// checkTable compares a table with the stored events and the earlier imports. It changes nothing in the cluster.
+// Its error names all flags that the table needs.
+func (im *Import) checkTable(ctx context.Context, c *client.Client) (err error) {
+	stored := im.table.Compare()
+	for _, eventType := range im.table.EventTypes() {
+		if err := readNewest(ctx, c, eventType, stored.Against(eventType)); err != nil {
+			return err
+		}
+	}
+	doubts := im.table.Decide(stored)
+	repeats := im.adoptName(ctx, c)
+	if im.earlier, err = progressOf(ctx, c, im.producer); err != nil {
+		return err
+	}
+	changes := stored.Changes()
+	if changes != nil { // a file that is imported already changes nothing
+		earlier := &earlierTable{done: im.earlier.done}
+		if err := im.compare(ctx, []*earlierTable{earlier}); err != nil {
+			return err
+		}
+		if earlier.begins && earlier.covers || earlier.done.line > im.table.Count {
+			changes = nil
+		}
+	}
+	return errors.Join(doubts, changes, repeats, im.checkWarnings())
+}
+
+// checkWarnings tells the warnings about the table, and fails if Config.FailOnWarning forbids the import.
+func (im *Import) checkWarnings() error {
+	reporter := warnings.Reporter{Logger: warnings.Lines(func(line string) { im.cfg.Note("warning: %s", line) }), Silence: im.cfg.Silence}
+	told := 0
+	for _, f := range im.table.Warnings {
 		if !reporter.Silences(f.Warning) {
-			im.warned++
+			told++
 		}
 		reporter.Warn(f.Warning, f.Message)
 	}
-}
-
-// checkWarnings fails if Config.FailOnWarning forbids the import.
-func (im *Import) checkWarnings() error {
-	if !im.cfg.FailOnWarning || im.warned == 0 {
+	if !im.cfg.FailOnWarning || told == 0 {
 		return nil
 	}
-	return fmt.Errorf("nothing was stored, because of %s and --fail-on-warning; to accept a warning, give its code to --silence", event.FormatCount(im.warned, "warning"))
-}
-
-// compareWithStored warns of each column that has another type in the stored events. done is the progress of earlier runs.
-func (im *Import) compareWithStored(ctx context.Context, c *client.Client, done mark) error {
-	found, err := im.typeChanges(ctx, c)
-	if err != nil || len(found) == 0 {
-		return err
-	}
-	// A file that is imported already changes nothing.
-	earlier := &earlierTable{done: done}
-	if err := im.compare(ctx, []*earlierTable{earlier}); err != nil {
-		return err
-	}
-	if imported := earlier.begins && earlier.covers || done.line > im.table.Count; !imported {
-		im.warn(found...)
-	}
-	return nil
-}
-
-func (im *Import) typeChanges(ctx context.Context, c *client.Client) ([]warnings.Finding, error) {
-	comparison := im.table.Compare()
-	for _, eventType := range im.table.EventTypes() {
-		if err := readNewest(ctx, c, eventType, comparison.Against(eventType)); err != nil {
-			return nil, err
-		}
-	}
-	return comparison.Warnings, nil
+	return fmt.Errorf("nothing was stored, because of %s and --fail-on-warning; to accept a warning, give its code to --silence", event.FormatCount(told, "warning"))
 }
 
 // readNewest passes the data of the newest events of a type to take, until that returns false.

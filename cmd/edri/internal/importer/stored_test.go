@@ -16,41 +16,51 @@ func TestAColumnIsComparedWithTheStoredEvents(t *testing.T) {
 	for n, test := range []struct {
 		january, february string
 		with              table.Options // for February
-		want              string
+		// Either February is refused with an error that matches refusal, or its last event has this data.
+		refusal, data string
 	}{
-		{"k,zip\na,10115", "k,zip\nb,10115\nc,01067", table.Options{}, `has the number 10115, but line 3 has the string "01067"; to keep one type, import all files again under another --type, with --string "zip"`},
-		{"k,zip\na,01067", "k,zip\nb,10115", table.Options{}, `from string to number, .* give --string "zip"`},
-		{"k,zip\na,01067", "k,zip\nb,10115", table.Options{Strings: []string{"zip"}}, ""},
-		{"k,zip\na,10115", "k,zip\nb,10115", table.Options{Strings: []string{"zip"}}, `leave out --string "zip"`},
-		{"k,n\na,1", "k,n\nb,?", table.Options{}, "give --null"},
-		{"k,n\na,1", "k,n\nb,?", table.Options{Nulls: []string{"?"}}, ""},
-		{"k,n\na,1", "k,n\nb,true", table.Options{}, "from number to boolean"},
-		{"k,n\na,1", "k,n,m\nb,2.5,x", table.Options{}, ""},
-		{"k,order_total\na,1", "k,Order Total\nb,2", table.Options{}, `"Order Total" is spelled "order_total" in the stored events`},
-		{"k,n,N\na,1,2", "k,n,N\nb,3,4", table.Options{}, ""},
-		{sparse, "k,zip\nb,01067", table.Options{}, "from number to string"},
-		{`{"to":[{"zip":10115}]}`, `{"to":[{"zip":"01067"}]}`, table.Options{}, `column "to\[\*\].zip" changes from number to string`},
-		{`{"to":{"zip":"01067"}}`, `{"to":{"zip":10115}}`, table.Options{Strings: []string{"to.zip"}}, ""},
-		{`{"zip":10115}`, "k,zip\nb,01067", table.Options{}, "from number to string"},
-		{`{"k":"A","v":1}` + "\n" + `{"k":"B","v":"x"}`, `{"k":"A","v":2}` + "\n" + `{"k":"B","v":"y"}`, table.Options{TypeColumn: "k"}, ""},
-		{`{"k":"C","v":1}` + "\n" + `{"k":"D","v":"x"}`, `{"k":"C","v":2}` + "\n" + `{"k":"D","v":3}`, table.Options{TypeColumn: "k"}, `of the type "D" has the string "x"`},
+		{january: "k,zip\na,01067", february: "k,zip\nb,10115", data: `{"k":"b","zip":"10115"}`},
+		{january: "k,v,w\na,x,x", february: "k,v,w\nb,13.10.2011,1.5\nc,14.10.2011,?", data: `{"k":"c","v":"14.10.2011","w":"?"}`},
+		{january: "k,v\na,13.10.2011", february: "k,v\nb,14.10.2011", data: `{"k":"b","v":"2011-10-14"}`},
+		{january: "k,n\na,1", february: "k,n\nb,NA", data: `{"k":"b","n":null}`},
+		{january: "k,n\na,1", february: "k,n,m\nb,2.5,x", data: `{"k":"b","n":2.5,"m":"x"}`},
+		{january: "k,n,N\na,1,2", february: "k,N\nb,3", data: `{"k":"b","N":3}`},
+		{january: "k,zip\na,01067", february: "k,zip\nb,10115", with: table.Options{Changes: []string{"zip"}}, data: `{"k":"b","zip":10115}`},
+		{january: `{"to":{"zip":"01067"}}`, february: `{"to":{"zip":10115}}`, data: `{"to":{"zip":"10115"}}`},
+		{january: `{"k":"A","v":1}` + "\n" + `{"k":"B","v":"x"}`, february: `{"k":"A","v":2}` + "\n" + `{"k":"B","v":"y"}`, with: table.Options{TypeColumn: "k"}, data: `{"k":"B","v":"y"}`},
+
+		{january: "k,zip\na,10115", february: "k,zip\nb,10115\nc,01067", refusal: `has the number 10115, but line 3 has the string "01067"; .* --accept-change "zip"`},
+		{january: "k,zip\na,10115", february: "k,zip\nb,10115", with: table.Options{Strings: []string{"zip"}}, refusal: `leave out --string "zip"`},
+		{january: "k,zip\na,x", february: "k,zip\nb,$5", with: table.Options{Numbers: []string{"zip"}}, refusal: "from string to number"},
+		{january: "k,n\na,1", february: "k,n\nb,?", refusal: "give --null"},
+		{january: "k,n\na,1", february: "k,n\nb,true", refusal: "from number to boolean"},
+		{january: "k,order_total\na,1", february: "k,Order Total\nb,2", refusal: `"Order Total" is spelled "order_total" in the stored events`},
+		{january: sparse, february: "k,zip\nb,01067", refusal: "from number to string"},
+		{january: `{"to":[{"zip":10115}]}`, february: `{"to":[{"zip":"01067"}]}`, refusal: `column "to\[\*\].zip" changes from number to string`},
+		{january: `{"zip":10115}`, february: "k,zip\nb,01067", refusal: "from number to string"},
+		{january: `{"k":"C","v":1}` + "\n" + `{"k":"D","v":"x"}`, february: `{"k":"C","v":2}` + "\n" + `{"k":"D","v":3}`, with: table.Options{TypeColumn: "k"}, refusal: "strings in another type"},
 	} {
 		if test.with.TypeColumn == "" {
 			test.with.Type = fmt.Sprint("type", n)
 		}
 		january := s.file(fmt.Sprint("january", n), test.january, table.Options{Type: test.with.Type, TypeColumn: test.with.TypeColumn})
 		must(s.run(t.Context(), january))
-		before, said := len(s.events()), ""
+		before := len(s.events())
 		february := s.file(fmt.Sprint("february", n), test.february, test.with)
-		february.Note = func(format string, args ...any) { said += fmt.Sprintf(format, args...) }
-		february.FailOnWarning = true
 		_, err := s.run(t.Context(), february)
-		if warns := test.want != ""; (err != nil) != warns || (len(s.events()) == before) != warns || !regexp.MustCompile(test.want).MatchString(said) {
-			t.Errorf("%q after %.30q gives %v and %q, want %q", test.february, test.january, err, said, test.want)
+		all := s.events()
+		if test.refusal == "" {
+			if got := string(all[len(all)-1].Data); err != nil || got != test.data {
+				t.Errorf("%q after %q gives %s and %v, want %s", test.february, test.january, got, err, test.data)
+			}
+			continue
+		}
+		if len(all) != before || !regexp.MustCompile(test.refusal).MatchString(fmt.Sprint(err)) {
+			t.Errorf("%q after %.30q gives %v, want %q", test.february, test.january, err, test.refusal)
 		}
 
-		// Without the flag, February is stored. Repeating January then adds nothing, so it is no reason to fail.
-		february.FailOnWarning, january.FailOnWarning = false, true
+		// With the flag, February is stored. Repeating January then adds nothing, so it is no reason to fail.
+		february.Table.Changes = []string{"zip", "n", "v", "Order Total", "to[*].zip"}
 		must(s.run(t.Context(), february))
 		if _, err := s.run(t.Context(), january); err != nil || len(s.events()) == before {
 			t.Errorf("%.30q again gives %v", test.january, err)

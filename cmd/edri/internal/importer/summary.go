@@ -53,7 +53,9 @@ func (s Summary) Explain(err error) error {
 	switch {
 	case errors.Is(err, errOtherInput), errors.Is(err, errChanged), errors.Is(err, errOtherImport):
 		return err // another run would end like this one
-	case errors.Is(err, errRestored):
+	case encodingError(err) != nil:
+		return askForEncoding(err)
+	case errors.Is(err, errRestored), errors.Is(err, errTimes):
 		return err // it says how to continue
 	case errors.Is(err, errUnpack) && s.Last > 0:
 		return fmt.Errorf("%w; import an intact copy to add the missing events", err)

@@ -8,49 +8,43 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"path/filepath"
-	"regexp"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"github.com/edri-io/edri/cmd/edri/internal/export"
 	"github.com/edri-io/edri/cmd/edri/internal/table"
 	"github.com/edri-io/edri/cmd/internal/cli"
 )
 
-var tableFile = regexp.MustCompile(`(?i)\.[ct]sv(\.gz|\.zst)?$`)
-
 // errNoTable is the error for an input whose events have their attributes already.
 var errNoTable = cli.Usagef("the input has CloudEvents or is Parquet, but --dry-run and the flags for rows and columns are for CSV and plain JSON records")
 
-// scanTable reads an input of CSV or of JSON records once, and tells its warnings.
-func (im *Import) scanTable(ctx context.Context) error {
-	if err := im.cfg.Table.Check(); err != nil {
+// scanTable reads an input of CSV or of JSON records once.
+func (im *Import) scanTable(ctx context.Context) (err error) {
+	o := *im.cfg.Table
+	if err := o.Check(); err != nil {
 		return cli.Usagef("%w", err)
 	}
-	if im.in.parts != nil {
-		return errNoTable
-	}
-	content, err := im.in.content(ctx, im.in.reader)
-	if err != nil {
-		return err
-	}
-	if content.Size() >= largeInput/16 && !im.cfg.Quiet {
+	if im.content.Size() >= largeInput/16 && !im.cfg.Quiet {
 		im.cfg.Note("reading the file to find the types of its columns")
 	}
-	im.table, err = scan(im.in.path, *im.cfg.Table, func() (io.Reader, error) {
-		// Both sides of the decompression look at ctx, since either may read much and return little.
-		text, _, err := textOf(cancelable(ctx, io.NewSectionReader(content, 0, content.Size())))
-		return cancelable(ctx, text), err
-	})
+	open := func() (io.Reader, error) { return im.openText(ctx) }
+	im.table, err = scan(im.in.path, o, open)
 	switch {
+	case encodingError(err) != nil:
+		// Any byte is a character of Latin-1, so the same message can name the other flags that the file needs.
+		im.encoding = charmap.ISO8859_1
+		if t, other := scan(im.in.path, o, open); other == nil {
+			return errors.Join(askForEncoding(err), t.Decide(nil))
+		}
+		return askForEncoding(err)
 	case err != nil:
 		return err
-	case im.cfg.Table.Type != "", im.cfg.Table.TypeColumn != "":
-	case im.table.IsJSON():
-		return cli.Usagef("the input has plain JSON records: %s", giveType)
-	default:
-		return errCSV
+	case o.Type == "" && o.TypeColumn == "" && im.table.IsJSON():
+		return errors.Join(cli.Usagef("the input has plain JSON records: %s", giveType), im.table.Decide(nil))
+	case o.Type == "" && o.TypeColumn == "":
+		return errors.Join(errCSV, im.table.Decide(nil))
 	}
-	im.warn(im.table.Warnings...)
 	im.meter.size = int64(im.table.Count)
 	return nil
 }
@@ -77,11 +71,6 @@ func scan(path string, o table.Options, open func() (io.Reader, error)) (*table.
 
 // isParquet also looks at the first byte of a page's header, since a table's first column may be named PAR1.
 func isParquet(begin []byte) bool { return bytes.HasPrefix(begin, []byte(export.Magic+"\x15")) }
-
-// isNamedTable recognises a table with a title or one column, which isTable does not.
-func isNamedTable(path string, begin []byte) bool {
-	return tableFile.MatchString(filepath.Base(path)) && len(bytes.TrimSpace(begin)) > 0 && !bytes.ContainsAny(begin, "{[")
-}
 
 // rowUnits are the rows of a table. Their offsets count rows.
 type rowUnits struct {
@@ -132,6 +121,9 @@ func DryRun(ctx context.Context, cfg Config) (Preview, error) {
 		return Preview{}, err
 	}
 	defer im.Close()
+	if err := im.table.Decide(nil); err != nil {
+		return Preview{}, err
+	}
 	rows, err := im.table.Rows(idPrefix(im.producer))
 	if err != nil {
 		return Preview{}, err

@@ -8,11 +8,9 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // tableName is the default producer name of a table. It is the only record
@@ -31,11 +29,6 @@ const (
 	idsSuffix     = "-ids"
 	noPath        = "00000000" // of a pipe
 )
-
-// ifNew is the remedy for a file that only looks like an imported file.
-const ifNew = "If all of its rows are new events, give --producer with a new name"
-
-const allNew = "all rows of this file are stored as new events"
 
 func (n tableName) String() string {
 	name := n.prefix + fmt.Sprintf(tableFormat, n.header, n.all, n.unordered, n.first, n.last, n.path, n.rows)
@@ -89,41 +82,42 @@ func idPrefix(producer string) string {
 	return fmt.Sprintf("%.12x-", sha256.Sum256([]byte(producer)))
 }
 
-// earlierTable is an earlier import of a table with the same header.
+// earlierTable is an earlier import of a table.
 type earlierTable struct {
 	tableName
 	done mark
 	// begins: this file begins with the imported rows. covers: this file has no other good rows.
 	begins, covers bool
+	seen           bool // some of its events were read from this file's source
 }
 
-// adoptName returns the name of an earlier import of this file, or else the file's own name.
+// adoptName takes the name of an earlier import of this file, if there is one.
 // It fails if this file may be a version of an imported file, and may as well be another file.
-func (im *Import) adoptName(ctx context.Context, c *client.Client) (string, error) {
+func (im *Import) adoptName(ctx context.Context, c *client.Client) error {
 	own := im.tableName()
-	var related []*earlierTable
-	var others []tableName
+	if im.cfg.Producer != "" {
+		return im.checkNew(ctx, c, nil)
+	}
+	var all, related []*earlierTable
 	for p, err := range c.Producers(ctx, own.prefix, client.Linearizable) {
 		n, ok := parseTableName(p.Name)
+		alike := n.header == own.header && n.hasIDs == own.hasIDs
 		switch {
 		case err != nil:
-			return "", err
-		case !ok:
-		case n.header != own.header || n.hasIDs != own.hasIDs:
-			if p.Last > 0 {
-				others = append(others, n)
+			return err
+		case ok && alike && n.all == own.all:
+			im.producer = p.Name
+			return nil
+		case ok && p.Last > 0:
+			e := &earlierTable{tableName: n, done: markOf(p.Last)}
+			all = append(all, e)
+			if alike && (n.resembles(own) || n.hasPathOf(own)) {
+				related = append(related, e)
 			}
-		case n.all == own.all:
-			return p.Name, nil
-		case p.Last > 0 && (n.resembles(own) || n.hasPathOf(own)):
-			related = append(related, &earlierTable{tableName: n, done: markOf(p.Last)})
 		}
 	}
-	if len(related) == 0 {
-		return own.String(), im.checkOthers(own, others)
-	}
 	if err := im.compare(ctx, related); err != nil {
-		return "", err
+		return err
 	}
 	var longest *earlierTable
 	for _, e := range related {
@@ -132,68 +126,25 @@ func (im *Import) adoptName(ctx context.Context, c *client.Client) (string, erro
 		}
 	}
 	switch {
-	case longest == nil && own.hasIDs:
-		return own.String(), nil // the ids show which rows are duplicates
 	case longest == nil:
-		return own.String(), im.checkNew(own, related)
+		return im.checkNew(ctx, c, all)
 	case longest.covers:
 	case longest.hasPathOf(own), own.hasIDs:
 		im.cfg.Note("the file has grown since it was imported: continuing after row %d", longest.done.line)
+	case im.cfg.NewRows:
+		return nil
 	default:
-		return "", fmt.Errorf("the input begins with all rows of an earlier import. %s. To add only the further rows, give --producer %s", ifNew, longest)
+		return fmt.Errorf("the input begins with all rows of an earlier import. %s. To add only the further rows, give --producer %s", ifNew, longest)
 	}
-	return longest.String(), nil
-}
-
-// checkOthers compares a file with the imports that had another header, source or kind of ids.
-// Their rows have other ids than the same rows of this file, so they are not found as duplicates.
-func (im *Import) checkOthers(own tableName, others []tableName) error {
-	mayRepeat := false
-	for _, n := range others {
-		sameHeader := n.header == own.header
-		switch {
-		case n.hasIDs && own.hasIDs:
-		case n.all == own.all, sameHeader && n.hasPathOf(own) && n.resembles(own):
-			how := "without"
-			if n.hasIDs {
-				how = "with"
-			}
-			return fmt.Errorf("the file was imported %s --id-column before, so its rows would be stored twice: import it %s that flag again. %s", how, how, ifNew)
-		case n.hasPathOf(own), sameHeader && n.resembles(own):
-			mayRepeat = true
-		}
-	}
-	if mayRepeat {
-		im.cfg.newReporter().Warn(warnings.ImportRepeatsRows, "this path or a similar file was imported before with another header row, source or --id-column; "+allNew)
-	}
-	return nil
-}
-
-// checkNew judges a file that continues no earlier import. It fails if the file is probably a
-// version of an imported file, and warns if the file may be a version.
-func (im *Import) checkNew(own tableName, related []*earlierTable) error {
-	for _, e := range related {
-		// A name has the hashes of a file's first version only. Later versions show in the number of rows.
-		longer := own.rows > e.rows
-		switch {
-		case longer && own.rows < e.done.line && own.first == e.first:
-			return fmt.Errorf("the input looks like an older version of a file of which %d rows are imported, so nothing was stored. %s", e.done.line, ifNew)
-		case e.hasPathOf(own) && (e.resembles(own) || longer && own.rows == e.done.line):
-			return fmt.Errorf("the file has changed since it was imported, and its rows have no ids. %s. "+
-				"If only some rows are new, import them from a file of their own. If you only corrected cells, give --producer %s", ifNew, e)
-		}
-	}
-	switch {
-	case slices.ContainsFunc(related, func(e *earlierTable) bool { return e.resembles(own) }):
-		im.cfg.newReporter().Warn(warnings.ImportRepeatsRows, "the file resembles an imported file and shares rows with it; without --id-column, "+allNew)
-	case len(related) > 0:
-		im.cfg.newReporter().Warn(warnings.ImportRepeatsRows, "a file with other rows was imported from this path before; "+allNew)
-	}
+	im.producer = longest.String()
 	return nil
 }
 
 // compare reads the file, and sets begins and covers.
 func (im *Import) compare(ctx context.Context, related []*earlierTable) error {
+	if len(related) == 0 {
+		return nil
+	}
 	endingAt := map[uint64][]*earlierTable{}
 	for _, e := range related {
 		endingAt[e.done.line] = append(endingAt[e.done.line], e)

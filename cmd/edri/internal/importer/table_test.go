@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/text/encoding/charmap"
+
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/table"
 	"github.com/edri-io/edri/event"
@@ -47,7 +49,10 @@ func (s site) run(ctx context.Context, cfg Config) (Summary, error) {
 		cfg.Note = s.Logf
 	}
 	cfg.Printable = strings.TrimSpace
-	im := must(Open(ctx, cfg))
+	im, err := Open(ctx, cfg)
+	if err != nil {
+		return Summary{}, err
+	}
 	defer im.Close()
 	return im.Run(ctx, s.Client)
 }
@@ -73,33 +78,38 @@ func TestRowsWithoutIDsAreStoredOnce(t *testing.T) {
 	for _, step := range []struct {
 		what, file, rows string
 		asNamed          bool // with the --producer of the last error
+		asNew            bool
 		stored           int
 		err, note        string
 	}{
 		{what: "equal rows", file: "a", rows: "x,1 x,1 y,2", stored: 3},
-		{what: "another file that begins alike", file: "b", rows: "x,1 x,1 z,3", stored: 3, note: "resembles"},
+		{what: "another file that begins alike", file: "b", rows: "x,1 x,1 z,3", err: "--new-rows"},
+		{what: "confirmed", file: "b", rows: "x,1 x,1 z,3", asNew: true, stored: 3},
+		{what: "confirmed again", file: "b", rows: "x,1 x,1 z,3", asNew: true},
 		{what: "repeated", file: "a", rows: "x,1 x,1 y,2"},
 		{what: "renamed and saved again", file: "c", rows: ` "x",1 x,1 , y,2 `},
 		{what: "grown", file: "a", rows: "x,1 x,1 y,2 x,1", stored: 1, note: "has grown"},
-		{what: "grown into another type", file: "a", rows: "x,1 x,1 y,2 x,1 x,many", stored: 1, note: "has grown"},
-		{what: "renamed after growing", file: "c", rows: "x,1 x,1 y,2 x,1 x,many", note: "stays strings"},
+		{what: "grown into another type", file: "a", rows: "x,1 x,1 y,2 x,1 x,many", err: "from number to string"},
+		{what: "grown again", file: "a", rows: "x,1 x,1 y,2 x,1 x,5", stored: 1, note: "has grown"},
+		{what: "renamed after growing", file: "c", rows: "x,1 x,1 y,2 x,1 x,5"},
 		{what: "the first version", file: "c", rows: "x,1 x,1 y,2"},
-		{what: "the second version", file: "c", rows: "x,1 x,1 y,2 x,1", err: "older version"},
-		{what: "sorted after growing", file: "a", rows: "y,2 x,1 x,1 x,1 x,many", err: "has changed"},
+		{what: "the second version", file: "c", rows: "x,1 x,1 y,2 x,1", err: "imported before"},
+		{what: "sorted after growing", file: "a", rows: "y,2 x,1 x,1 x,1 x,5", err: "imported before"},
 		{what: "renamed and grown", file: "d", rows: "x,1 x,1 z,3 z,4", err: "begins with all rows"},
-		{what: "confirmed", file: "d", rows: "x,1 x,1 z,3 z,4", asNamed: true, stored: 1, note: "from string to number"},
+		{what: "confirmed", file: "d", rows: "x,1 x,1 z,3 z,4", asNamed: true, stored: 1},
 		{what: "a bad row", file: "e", rows: "e,1 f g,3", stored: 2, note: "bad row"},
-		{what: "sorted", file: "e", rows: "g,3 f e,1", err: "has changed"},
-		{what: "grown at the top", file: "e", rows: "d,0 e,1 f g,3", err: "has changed"},
-		{what: "corrected", file: "e", rows: "e,1 f,2 g,3", err: "has changed"},
+		{what: "sorted", file: "e", rows: "g,3 f e,1", err: "imported before"},
+		{what: "grown at the top", file: "e", rows: "d,0 e,1 f g,3", err: "imported before"},
+		{what: "corrected", file: "e", rows: "e,1 f,2 g,3", err: "only corrected cells"},
 		{what: "confirmed", file: "e", rows: "e,1 f,2 g,3", asNamed: true, stored: 1, note: "starting again"},
 		{what: "repeated after the correction", file: "e", rows: "e,1 f,2 g,3"},
 		{what: "a row inserted", file: "e", rows: "e,1 h,0 f,2 g,3", asNamed: true, err: "moved rows"},
-		{what: "replaced", file: "e", rows: "p,1 q,2", stored: 2, note: "from this path"},
-		{what: "renamed and sorted", file: "f", rows: "q,2 p,1", stored: 2, note: "resembles"},
-		{what: "renamed and grown at the top", file: "g", rows: "o,0 p,1 q,2", stored: 3, note: "resembles"},
+		{what: "replaced", file: "e", rows: "p,1 q,2.50 r,3", stored: 3},
+		{what: "renamed and sorted", file: "f", rows: "r,3 q,2.50 p,1", err: "imported before"},
+		{what: "renamed, saved again and corrected at both ends", file: "g", rows: "p,7 q,2.5 r,9", err: "row 2 was imported before"},
 	} {
 		cfg := s.csv(step.file, step.rows)
+		cfg.NewRows = step.asNew
 		if step.asNamed {
 			cfg.Producer = named
 		}
@@ -145,8 +155,8 @@ func TestNamesIDsAndProgressOfRowsNeverChange(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	const text = "Orders\nid;a;a;;n\n1;\"K\xf6ln\";x;;1.234,5\n2;y;z;;7\n"
-	must(s.run(t.Context(), Config{Path: "-", Stdin: strings.NewReader(text), Table: &table.Options{Type: "sale", Stream: "s/", StreamColumn: "id"}}))
-	must(s.run(t.Context(), Config{Path: "-", Stdin: strings.NewReader(text), Table: &table.Options{Type: "named"}, Producer: "mine"}))
+	must(s.run(t.Context(), Config{Path: "-", Stdin: strings.NewReader(text), Encoding: charmap.Windows1252, Table: &table.Options{Type: "sale", Stream: "s/", StreamColumn: "id"}}))
+	must(s.run(t.Context(), Config{Path: "-", Stdin: strings.NewReader(text), Encoding: charmap.Windows1252, Table: &table.Options{Type: "named"}, Producer: "mine"}))
 	var got []string
 	for p, err := range s.Producers(t.Context(), "", client.Linearizable) {
 		got = append(got, fmt.Sprint(must(p, err).Name, " ", p.Last))
@@ -196,37 +206,81 @@ func TestAGrownTableWithIDsDoesNotBringBackPurgedRows(t *testing.T) {
 	}
 }
 
-func TestAGrownTableReportsOtherColumnsIDsAndTypes(t *testing.T) {
+func TestOtherColumnsOrIDsStoreNoRowTwice(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	for _, step := range []struct{ file, lines, id, want string }{
 		{"header", "k,v x,1", "", ""},
-		{"header", "k,v,w x,1,2 y,3,4", "", "another header row"},
+		{"header", "k,v,w x,1,2 y,3,4", "", "--new-rows"},
 		{"add", "k,v x,1", "", ""},
 		{"add", "k,v x,1 y,2", "k", "imported without --id-column"},
 		{"drop", "k,v x,1", "k", ""},
-		{"drop", "k,v x,1", "", "imported with --id-column"},
+		{"drop", "k,v x,1", "", "--new-rows"},
 		{"drop", "k,v y,2 x,1", "k", ""},
-		{"na", "k,v x,NA", "", `--null "NA"`},
-		{"na", "k,v x,NA y,4", "", "from string to number"},
-		{"na", "k,v x,NA y,4 z,5", "", ""},
-		{"zip", "k,v x,", "k", ""},
-		{"zip", "k,v x, y,10001", "k", ""},
-		{"zip", "k,v x, y,10001 z,02134", "k", "from number to string"},
+		{"garbled", "k,v Plzeò,1 Äà,2", "k", ""},
+		{"garbled", "k,v Plzeň,1", "k", "imported before"},
+		{"garbled", "k,v Да,2", "k", "imported before"},
+		{"foreign", "k,v Иван,1 Köln,2", "k", ""},
+		{"foreign", "k,v Петр,1 Köln,2", "k", ""},
 	} {
-		cfg := Config{Path: filepath.Join(s.dir, step.file), Table: &table.Options{Type: step.file, IDColumn: step.id}}
-		check(os.WriteFile(cfg.Path, []byte(strings.ReplaceAll(step.lines, " ", "\n")), 0o600))
-		got := ""
-		cfg.Note = func(format string, args ...any) {
-			if strings.HasPrefix(format, "warning") {
-				got += fmt.Sprintf(format, args...)
+		_, err := s.run(t.Context(), s.file(step.file, strings.ReplaceAll(step.lines, " ", "\n"), table.Options{Type: step.file, IDColumn: step.id}))
+		if (err == nil) != (step.want == "") || !strings.Contains(fmt.Sprint(err), step.want) {
+			t.Errorf("%+v gives %v", step, err)
+		}
+	}
+}
+
+func TestACorrectedFileIsRefusedIfItsStoredRowsCannotBeRead(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	must(s.run(t.Context(), s.csv("a", "x,1 y,2 z,3")))
+	must(s.PurgeStreams(t.Context(), "/import/sale"))
+	for file, rows := range map[string]string{"a": "x,7 y,2 z,9", "b": "x,1 y,8 z,3"} {
+		if _, err := s.run(t.Context(), s.csv(file, rows)); !strings.Contains(fmt.Sprint(err), "resembles") || len(s.events()) != 0 {
+			t.Errorf("%s gives %v", rows, err)
+		}
+	}
+}
+
+func TestOneErrorNamesAllFlags(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	must(s.run(t.Context(), s.file("a", "zip\n10115", table.Options{Type: "t"})))
+	cfg := s.file("b", "day;zip;price;paid;city\n01/02/2024;01067;1,799;$5;K\xf6ln\nTotal;;;;\n", table.Options{Type: "t", TimeColumn: "day"})
+	for _, flag := range []string{"--encoding", "--accept-change"} {
+		_, err := s.run(t.Context(), cfg)
+		for _, want := range []string{flag, "--zone", "--date-order", "--decimal", "--number", "--totals"} {
+			if !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("%s is missing in: %v", want, err)
 			}
 		}
-		if _, err := s.run(t.Context(), cfg); err != nil {
-			got += err.Error()
+		cfg.Encoding = charmap.Windows1252
+	}
+	cfg.Table = &table.Options{Type: "t", TimeColumn: "day", Zone: "America/New_York", DateOrder: "dmy", Decimals: []string{"comma"}, Numbers: []string{"paid"}, Totals: "skip", Changes: []string{"zip"}}
+	must(s.run(t.Context(), cfg))
+	const want = `2024-02-01T05:00:00Z {"day":"2024-02-01","zip":"01067","price":1.799,"paid":5,"city":"Köln"}`
+	if all := s.events(); len(all) != 2 || all[1].Time.UTC().Format(time.RFC3339)+" "+string(all[1].Data) != want {
+		t.Errorf("the events are %v", all)
+	}
+}
+
+func TestTheEncodingIsOnlyForInputThatIsNotUTF8(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	for id, city := range []string{"Köln", "K\xf6ln"} {
+		events := fmt.Sprintf(`{"specversion":"1.0","id":"a%d","source":"/s","type":"t"}`+"\n"+`{"specversion":"1.0","id":"%[1]d","source":"/s","type":"t","subject":"%s"}`, id, city)
+		cfg := s.file("events", events, table.Options{})
+		cfg.Table = nil
+		if id == 1 {
+			if _, err := s.run(t.Context(), cfg); !strings.Contains(fmt.Sprint(err), "line 2 is not UTF-8: save the file as UTF-8, or give --encoding") || len(s.events()) != 2 {
+				t.Errorf("without the flag: %v", err)
+			}
+			cfg = Config{Path: "-", Stdin: strings.NewReader(events), Producer: "pipe"}
 		}
-		if (got == "") != (step.want == "") || !strings.Contains(got, step.want) {
-			t.Errorf("%+v gives %q", step, got)
+		cfg.Encoding = charmap.Windows1252
+		must(s.run(t.Context(), cfg))
+		if all := s.events(); all[len(all)-1].Subject != "Köln" || len(all) != 2*id+2 {
+			t.Errorf("%q gives %v", city, all)
 		}
 	}
 }

@@ -3,47 +3,65 @@ package importer
 import (
 	"bufio"
 	"bytes"
-	"encoding/csv"
+	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
+	"regexp"
 
-	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding"
+
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
-// The first bytes of text, by its encoding.
-const (
-	markUTF8   = "\xef\xbb\xbf"
-	markUTF16B = "\xfe\xff"
-	markUTF16L = "\xff\xfe"
-)
-
-// textOf returns the text of r as UTF-8 without a byte-order mark, unpacked if it is
-// packed with gzip or zstd. plain says that r had such text already.
-func textOf(r io.Reader) (text *bufio.Reader, plain bool, err error) {
+// textOf unpacks r if it is packed with gzip or zstd, and returns its text as UTF-8. Parquet stays as it is.
+func textOf(r io.Reader, e encoding.Encoding) (text *bufio.Reader, packed bool, err error) {
 	raw := bufio.NewReaderSize(r, inputBuffer)
-	if text, err = unpack(raw); err != nil {
+	content, err := unpack(raw)
+	if err != nil {
 		return nil, false, err
 	}
-	begin := beginning(text, 2)
-	if isTar(beginning(text, text.Buffered())) {
+	_ = beginning(content, 1) // waits for some input
+	switch begin := beginning(content, content.Buffered()); {
+	case isTar(begin):
 		return nil, false, errTar
+	case isParquet(begin):
+		return content, content != raw, nil
 	}
-	order := unicode.LittleEndian
-	switch {
-	case len(begin) < 2:
-		return text, text == raw, nil
-	case string(begin) == markUTF16B, begin[0] == 0:
-		order = unicode.BigEndian
-	case string(begin) == markUTF16L, begin[1] == 0:
-	default:
-		if string(beginning(text, 3)) == markUTF8 {
-			_, err = text.Discard(len(markUTF8))
-		}
-		return text, text == raw, err
+	return bufio.NewReaderSize(textfile.NewReader(content, e), inputBuffer), content != raw, nil
+}
+
+// openText returns the text of the whole input from its beginning.
+func (im *Import) openText(ctx context.Context) (io.Reader, error) {
+	// Both sides of the decompression look at ctx, since either may read much and return little.
+	text, _, err := textOf(cancelable(ctx, io.NewSectionReader(im.content, 0, im.content.Size())), im.encoding)
+	return cancelable(ctx, text), err
+}
+
+// readText reads the whole input, and fails only if that is no text. The import meets other errors again.
+func (im *Import) readText(ctx context.Context) error {
+	text, err := im.openText(ctx)
+	if err == nil {
+		_, err = io.Copy(io.Discard, text)
 	}
-	decoded := unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(text)
-	return bufio.NewReaderSize(decoded, inputBuffer), false, nil
+	if encodingError(err) == nil {
+		return nil
+	}
+	return err
+}
+
+// encodingError returns nil for other errors.
+func encodingError(err error) *textfile.EncodingError {
+	wrong, _ := errors.AsType[*textfile.EncodingError](err)
+	return wrong
+}
+
+// isCut reports whether the input ends within a character, as a file may that is still being written.
+func isCut(err error) bool { return encodingError(err) != nil && encodingError(err).Cut }
+
+func askForEncoding(err error) error {
+	return fmt.Errorf("%w, or give --encoding if the whole file has another encoding, such as windows-1252 or utf-16le", encodingError(err))
 }
 
 // beginning returns the first n bytes, fewer where there are no more. An error comes
@@ -59,18 +77,7 @@ var errCSV = errors.New("the input is CSV: " + giveType)
 const giveType = "give the events' type with --type or --type-column; --dry-run shows the columns"
 
 // unitsOf cuts text into lines or into JSON values, by how it begins.
-func unitsOf(text *bufio.Reader) (u units, lines bool, err error) {
-	_ = beginning(text, 1) // waits for some input; more of it may be long in coming
-	begin := beginning(text, text.Buffered())
-	u, lines = jsonUnits(text, begin)
-	if lines && isTable(begin) {
-		return nil, false, errCSV
-	}
-	return u, lines, nil
-}
-
-// jsonUnits is unitsOf for a text that is no table.
-func jsonUnits(text *bufio.Reader, begin []byte) (_ units, lines bool) {
+func unitsOf(text *bufio.Reader, begin []byte) (_ units, lines bool) {
 	switch first := bytes.TrimSpace(begin); {
 	case bytes.HasPrefix(first, []byte("[")):
 		return newValueReader(text, true), false
@@ -97,23 +104,9 @@ func goesOverLines(b []byte) bool {
 	return bytes.HasPrefix(value, []byte("{")) && (bareCR || bytes.ContainsAny(value, "\r\n"))
 }
 
-// isTable reports whether b begins with rows of the same number of columns, none of
-// which is JSON.
-func isTable(b []byte) bool {
-	if end := bytes.LastIndexByte(b, '\n'); end >= 0 {
-		b = b[:end] // the last row may not be whole
-	}
-	for line := range bytes.Lines(b) {
-		if line = bytes.TrimSpace(line); len(line) > 0 && (line[0] == '{' || line[0] == '[') {
-			return false
-		}
-	}
-	for _, comma := range ",;\t" {
-		rows := csv.NewReader(bytes.NewReader(b))
-		rows.Comma = comma
-		if all, err := rows.ReadAll(); err == nil && len(all) > 0 && len(all[0]) > 1 {
-			return true
-		}
-	}
-	return false
+var tableFile = regexp.MustCompile(`(?i)\.[ct]sv(\.gz|\.zst)?$`)
+
+// isTable reports whether a text without a line of JSON has a separator, or the name of a table.
+func isTable(path string, begin []byte) bool {
+	return !opensValue.Match(begin) && (bytes.ContainsAny(begin, ",;\t") || tableFile.MatchString(path)) && len(bytes.TrimSpace(begin)) > 0
 }

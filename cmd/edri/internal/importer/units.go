@@ -70,7 +70,7 @@ func (l *lineReader) next() ([]byte, error) {
 		if errors.Is(err, errUnpack) {
 			return nil, err
 		}
-		if err != nil && !errors.Is(err, io.EOF) {
+		if err != nil && !errors.Is(err, io.EOF) && !isCut(err) {
 			return nil, fmt.Errorf("read input: %w", err)
 		}
 		if size == 0 {

@@ -43,7 +43,8 @@ func unpack(raw *bufio.Reader) (*bufio.Reader, error) {
 	var content unpacked
 	switch {
 	case bytes.HasPrefix(begin, []byte(magicGzip)):
-		content = unpacked{format: "gzip", in: &gzipMembers{raw: raw}}
+		members, err := gzip.NewReader(raw)
+		content = unpacked{format: "gzip", in: members, err: explain("gzip", err)}
 	case bytes.HasPrefix(begin, []byte(magicZstd)),
 		len(begin) > 0 && begin[0]&0xf0 == 0x50 && bytes.HasPrefix(begin[1:], []byte(magicSkippable)):
 		// One block at a time needs no goroutine that somebody has to end.
@@ -78,59 +79,17 @@ func (u *unpacked) Read(b []byte) (n int, err error) {
 	if u.err != nil {
 		return 0, u.err
 	}
-	switch n, err = u.in.Read(b); {
-	case err == nil, errors.Is(err, io.EOF):
-		u.err = err
-	case errors.Is(err, io.ErrUnexpectedEOF):
-		u.err = fmt.Errorf("%w: the %s data is cut off (%v)", errUnpack, u.format, err)
-	default:
-		u.err = fmt.Errorf("%w: the %s data cannot be read: %w", errUnpack, u.format, err)
-	}
+	n, err = u.in.Read(b)
+	u.err = explain(u.format, err)
 	return n, u.err
 }
 
-// gzipMembers reads one member after the other. Like gzip, it ignores zeros behind them, with which
-// dd and tapes fill the last block.
-type gzipMembers struct {
-	raw    *bufio.Reader
-	member gzip.Reader
-	inside bool
-}
-
-func (g *gzipMembers) Read(b []byte) (n int, err error) {
-	for n == 0 && err == nil && len(b) > 0 {
-		if !g.inside {
-			if err := g.next(); err != nil {
-				return 0, err
-			}
-		}
-		if n, err = g.member.Read(b); errors.Is(err, io.EOF) {
-			g.inside, err = false, nil
-		}
+func explain(format string, err error) error {
+	switch {
+	case err == nil, errors.Is(err, io.EOF):
+		return err
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return fmt.Errorf("%w: the %s data is cut off (%v)", errUnpack, format, err)
 	}
-	return n, err
-}
-
-// next begins the next member. The error is io.EOF if there is none.
-func (g *gzipMembers) next() error {
-	for {
-		first, err := g.raw.Peek(1)
-		if err != nil {
-			return err
-		}
-		if first[0] == magicGzip[0] {
-			break
-		}
-		if first[0] != 0 {
-			return errors.New("other data follows its end")
-		}
-		_, _ = g.raw.Discard(1) // it is buffered
-	}
-	err := g.member.Reset(g.raw)
-	if errors.Is(err, io.EOF) {
-		return io.ErrUnexpectedEOF // within the name or comment of its header
-	}
-	g.member.Multistream(false)
-	g.inside = true
-	return err
+	return fmt.Errorf("%w: the %s data cannot be read: %w", errUnpack, format, err)
 }

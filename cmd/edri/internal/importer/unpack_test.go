@@ -27,7 +27,7 @@ func TestOutputOfRealCompressorsIsRead(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r, _, err := textOf(strings.NewReader(string(packed) + string(packed)))
+			r, _, err := textOf(strings.NewReader(string(packed)+string(packed)), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -59,7 +59,7 @@ func TestImportOfACutFileCountsAllThatItStored(t *testing.T) {
 	t.Parallel()
 	text, _ := manyLines(4000)
 	packed := gzipped(t, text)
-	in, _, err := textOf(strings.NewReader(packed[:len(packed)/2]))
+	in, _, err := textOf(strings.NewReader(packed[:len(packed)/2]), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func (v *valueReader) next() ([]byte, error) {
 	if errors.Is(err, io.EOF) {
 		return nil, io.EOF
 	}
-	if errors.Is(err, errUnpack) {
+	if errors.Is(err, errUnpack) || encodingError(err) != nil && !isCut(err) {
 		return nil, err
 	}
 	v.at.number++

@@ -98,7 +98,9 @@ func (t *tally) possible(styles []string) (left []string) {
 type column struct {
 	Column
 	style     string // of its numbers or dates
-	keep      bool   // Options.Strings names it
+	keep      bool   // Options.Strings names it, or the stored events have strings
+	convert   bool   // Options.Numbers names it
+	decimal   string // the mark that Options.Decimals gives to this column alone
 	eventTime bool   // its dates are the events' times
 	used      bool   // it has a name or a cell
 
@@ -112,6 +114,10 @@ type column struct {
 	// code is the first number that may be a code or a version, such as 12E3, or 3.10 in a column that also has 3.1.
 	code     example
 	versions map[string]bool // the cells so far that end in .1 or .10
+
+	units           units
+	nameShape       string // see codeShape
+	likeName, years int    // the cells that have nameShape, and the cells that may be years
 }
 
 // hopeless is the lead of other cells over times at which a column is no longer searched for times.
@@ -129,8 +135,12 @@ func (c *column) observe(at example) {
 	if strings.EqualFold(at.cell, "true") || strings.EqualFold(at.cell, "false") {
 		c.booleans++
 	}
+	c.compareWithName(at.cell)
+	if c.convert {
+		c.units.observe(at)
+	}
 	numbers := c.numbers.count
-	count(&c.numbers, at, decimals, func(style string) (string, bool) { return numberIn(style, at.cell) })
+	count(&c.numbers, at, decimals, func(style string) (string, bool) { return c.number(style, at.cell) })
 	if c.numbers.count == numbers && isAmount(at.cell) {
 		c.amounts++
 	}
@@ -186,7 +196,11 @@ func (c *column) moment(cell string) (moment, bool) {
 
 func isCompactDate(cell string) bool { return len(cell) == len("20060102") && isDigits(cell) }
 
-func numberIn(style, cell string) (string, bool) {
+// number returns a cell as a number of JSON.
+func (c *column) number(style, cell string) (string, bool) {
+	if c.convert {
+		cell, _ = cutUnit(cell)
+	}
 	if style == "comma" {
 		return parseNumber(cell, ",", ".")
 	}
@@ -198,7 +212,11 @@ func (c *column) apparentType() string {
 	switch {
 	case c.eventTime:
 		return typeTime
-	case c.keep, c.values == 0:
+	case c.keep:
+		return typeString
+	case c.convert:
+		return typeNumber
+	case c.values == 0:
 		return typeString
 	case c.numbers.count == c.values:
 		return typeNumber

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
@@ -23,7 +22,7 @@ const (
 	maxListed = 100
 )
 
-var totalsLabel = regexp.MustCompile(`(?i)^(grand )?(totals?|sum):?$`)
+var totalsLabel = regexp.MustCompile(`(?i)^(grand )?(totals?|sum|summe|gesamt|gesamtsumme|totaal|totale):?$`)
 
 // csvFormat is the part of a Table that only CSV has.
 type csvFormat struct {
@@ -32,6 +31,8 @@ type csvFormat struct {
 	names   []string // the header's trimmed cells
 	named   int      // the header's extent
 	members []int    // the indexes of the columns that the events' data has
+	decimal string   // the mark that Options.Decimals gives to all columns
+	totals  example  // the label of the last row, if that row is left out
 }
 
 func (t *Table) scanCSV() error {
@@ -54,7 +55,7 @@ func (t *Table) scanCSV() error {
 	if err := t.makeColumns(); err != nil {
 		return err
 	}
-	first, last, err := t.scanRows(t.csvRows(in), t.observeRow)
+	first, err := t.scanRows(t.csvRows(in), t.observeRow)
 	if err != nil {
 		return err
 	}
@@ -63,20 +64,11 @@ func (t *Table) scanCSV() error {
 			t.members = append(t.members, at)
 		}
 	}
-	if err := t.checkHeader(first); err != nil {
-		return err
+	t.checkHeader(first)
+	if t.totals.line != 0 && t.options.Totals == "" {
+		t.doubt("%s, so this last row may sum up the others: give --totals skip to leave it out, or --totals keep to store it", t.totals)
 	}
-	if err := t.checkSize(in.total); err != nil {
-		return err
-	}
-	if err := t.warnOfEncoding(); err != nil {
-		return err
-	}
-	if t.Count > 1 && totalsLabel.MatchString(trim(last.cells[0])) {
-		t.warn(warnings.CSVLayout, "%s, and is read like any other row; delete it if it sums up the others", example{last.place, last.cells[0]})
-	}
-	t.warnOfSpaces(first)
-	return t.decide()
+	return t.checkSize(in.total)
 }
 
 // readHeader also returns the records below the header.
@@ -98,18 +90,12 @@ func (t *Table) makeColumns() error {
 	if len(header.cells) > maxColumns {
 		return fmt.Errorf("the header in line %d has %d cells, but at most %d fit into an event: check --separator and the ends of the lines", header.line, len(header.cells), maxColumns)
 	}
-	if err := t.checkEncoding(header); err != nil {
-		return err
-	}
-	if len(t.layout.titles) > 0 {
-		t.warn(warnings.CSVLayout, "line %d is taken as the header, and the lines above it are left out; if that is wrong, give --header-line", header.line)
-	}
 	t.padded = len(header.cells) > 1 && !slices.ContainsFunc(header.cells[1:], func(cell string) bool { return cell == trim(cell) })
 	t.named = header.extent()
 	names := columnNames(header.cells)
 	for i, name := range names {
 		t.names = append(t.names, trim(header.cells[i]))
-		t.columns = append(t.columns, &column{Column: Column{Name: name}, used: t.names[i] != ""})
+		t.columns = append(t.columns, &column{Column: Column{Name: name}, used: t.names[i] != "", nameShape: codeShape(t.names[i])})
 	}
 	var err error
 	find := func(flag, name string) int {
@@ -123,6 +109,18 @@ func (t *Table) makeColumns() error {
 	for _, name := range t.options.Strings {
 		if at := find("string", name); at >= 0 {
 			t.columns[at].keep = true
+		}
+	}
+	for _, name := range t.options.Numbers {
+		if at := find("number", name); at >= 0 {
+			t.columns[at].convert = true
+		}
+	}
+	for _, given := range t.options.Decimals {
+		if name, mark := cutDecimal(given); name == "" {
+			t.decimal = mark
+		} else if at := find("decimal", name); at >= 0 {
+			t.columns[at].decimal = mark
 		}
 	}
 	return err
@@ -139,22 +137,44 @@ func listed(names []string) string {
 
 // csvRows returns a function that reads the next row. It leaves out copies of the header, which joined files have.
 func (t *Table) csvRows(in *records) func() (record, error) {
-	return func() (record, error) {
+	return t.withoutTotals(func() (record, error) {
 		for {
 			r, err := in.next()
 			if err != nil || len(r.cells) == 1 || !slices.EqualFunc(r.cells, t.names, func(cell, name string) bool { return trim(cell) == name }) {
 				return r, err
 			}
 		}
+	})
+}
+
+// withoutTotals leaves out a last row of totals, unless the options keep it.
+func (t *Table) withoutTotals(next func() (record, error)) func() (record, error) {
+	if t.options.Totals == "keep" {
+		return next
+	}
+	ahead, aheadErr := next()
+	return func() (record, error) {
+		r, err := ahead, aheadErr
+		if err != nil {
+			return r, err
+		}
+		ahead, aheadErr = next()
+		if !errors.Is(aheadErr, io.EOF) {
+			return r, nil
+		}
+		label := trim(r.cells[slices.IndexFunc(r.cells, func(cell string) bool { return trim(cell) != "" })])
+		if !totalsLabel.MatchString(label) {
+			return r, nil
+		}
+		t.totals = example{r.place, label}
+		return record{}, io.EOF
 	}
 }
 
-func (t *Table) observeRow(r record) error {
-	err := t.checkEncoding(r)
-	if err == nil && t.checkShape(r) == nil {
+func (t *Table) observeRow(r record) {
+	if t.checkShape(r) == nil {
 		t.observeCells(r)
 	}
-	return err
 }
 
 // checkShape fails if a row's cells may stand in the wrong columns, or if a record of JSON is no object.

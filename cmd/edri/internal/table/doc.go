@@ -1,18 +1,19 @@
 // Package table turns the rows of a CSV file, or plain JSON records, into events for edri events import.
 //
-// A column's type depends on all of its cells, so the file is read twice. Scan finds the encoding
-// (encoding.go, codepages.go), the separator and the header (layout.go, csv.go), and each column's type
-// (column.go, decide.go). Table.Rows then makes the events (rows.go). Both hold one row at a time.
+// A column's type depends on all of its cells, so the file is read twice. Scan finds the separator and the header
+// (layout.go, csv.go, header.go), and counts each column's cells by their types (column.go). Table.Decide gives each
+// column its type (decide.go), with regard to the stored events (stored.go). Table.Rows then makes the events (rows.go).
+// Scan and Rows hold one row at a time.
 //
 // A JSON record (json.go) is a row whose cells are the values that the options name. The record itself is the
-// event's data. Its fields' types (fields.go) serve only previews, warnings and the comparison with stored
-// events (stored.go).
+// event's data. Its fields' types (fields.go) serve only previews, warnings and the comparison with stored events.
 //
-// Scan fails if the file can be read in two ways with different values, before any event exists.
-// Its error names the flag that decides. A mistake in one row spoils only that row.
+// The package never guesses. Decide returns a doubt for each part of the file that can be read in two ways, before any
+// event exists. Each doubt names the flag that decides. A mistake in one row spoils only that row.
 //
 // All work is linear in the size of the text: none is done for each column of the header in each row, unless
 // checkSize has bounded it.
 //
-// Digests and Row.Key identify the rows of earlier imports, so their bytes never change.
+// Digests and Row.Key identify the rows of earlier imports, so their bytes never change. Marks (marks.go) find
+// a row among the stored events if these hashes differ.
 package table

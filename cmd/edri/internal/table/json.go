@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 )
 
 // Value is a piece of a JSON file that should be a record.
@@ -57,7 +56,7 @@ func (t *Table) scanJSON() error {
 	if err != nil {
 		return err
 	}
-	if _, _, err := t.scanRows(t.objects(text), t.observeObject); err != nil {
+	if _, err := t.scanRows(t.objects(text), t.observeObject); err != nil {
 		return err
 	}
 	for i, c := range t.columns {
@@ -67,7 +66,7 @@ func (t *Table) scanJSON() error {
 	}
 	t.warnOfMixedFields()
 	t.warnOfAbsentStrings()
-	return t.decide()
+	return nil
 }
 
 // addPath makes a column for an attribute, and returns its index. It returns -1 for an empty path.
@@ -80,14 +79,9 @@ func (t *Table) addPath(flag, path string) int {
 	return len(t.columns) - 1
 }
 
-func (t *Table) observeObject(r record) error {
-	switch text := r.object.text; {
-	case t.options.Encoding != "" && t.encoding == nil && !utf8.ValidString(text):
-		return errNotUTF8
-	case t.encoding != nil && strings.ContainsRune(text, utf8.RuneError):
-		return t.misread(example{r.place, text})
-	case r.object.err != nil:
-		return nil
+func (t *Table) observeObject(r record) {
+	if r.object.err != nil {
+		return
 	}
 	eventType := t.observeCells(r)
 	if !t.eventTypes[eventType] {
@@ -99,7 +93,6 @@ func (t *Table) observeObject(r record) error {
 			c.used = c.used || c.Name == string(s.path)
 		}
 	})
-	return nil
 }
 
 // objects returns a function that reads the next record. It leaves out blank lines.
@@ -128,8 +121,6 @@ func (t *Table) parseObject(v Value) record {
 	switch {
 	case err != nil:
 		err = fmt.Errorf("%s: %w", r.place, err)
-	case !utf8.Valid(v.Text):
-		err = fmt.Errorf("%s is not UTF-8: give --encoding", r.place)
 	case compact.Bytes()[0] != '{':
 		err = fmt.Errorf("%s is not a JSON object", r.place)
 	}

@@ -27,7 +27,7 @@ func scanLines(text string, o Options) (*Table, error) {
 	if o.TypeColumn == "" {
 		o.Type = "row"
 	}
-	return ScanJSON(func() (io.Reader, error) { return strings.NewReader(text), nil }, cutLines, o)
+	return decided(ScanJSON(func() (io.Reader, error) { return strings.NewReader(text), nil }, cutLines, o))
 }
 
 func TestRecordsBecomeEvents(t *testing.T) {
@@ -43,9 +43,6 @@ func TestRecordsBecomeEvents(t *testing.T) {
 		{"{ \"a\" :\t\"x y\" }\n\n{}", Options{}, "data", `{"a":"x y"} {}`},
 		{`{"a":1.10,"b":{"a":2},"c":[{"a":true}],"d":"x"}`, Options{Strings: []string{"a", "c[*].a", "d", "absent"}}, "data", `{"a":"1.10","b":{"a":2},"c":[{"a":"true"}],"d":"x"}`},
 		{`{"-":"-","b":["-",-999,""]}`, Options{Nulls: []string{"-", "-999"}}, "data", `{"-":null,"b":[null,null,""]}`},
-		{"{\"a\":\"Plze\xf2\"}", Options{Encoding: "windows-1250"}, "data", `{"a":"Plzeň"}`},
-		{"{\"a\":\"\x81\"}", Options{Encoding: "windows-1250"}, "data", "error: the file is not UTF-8, and as windows-1250"},
-		{"{\"a\":\"Plze\xf2\"}", Options{}, "data", "bad: line 1 is not UTF-8: give --encoding"},
 		{"{}\n\n7\n{\"a\":}", Options{}, "data", `{} bad: line 3 is not a JSON object bad: line 4: invalid character`},
 
 		{`{"login":"x","actor":{"login":"\u00e4"}}` + "\n" + `{"actor.login":7}` + "\n{}", Options{SubjectColumn: "actor.login"}, "subject", `"ä" "7" `},
@@ -56,6 +53,7 @@ func TestRecordsBecomeEvents(t *testing.T) {
 
 		{`{"t":"2011-10-11T13:45:40.5+02:00"}`, Options{TimeColumn: "t"}, "time", `"2011-10-11T11:45:40.5Z"`},
 		{`{"t":"2011-10-11 13:45:40"}`, Options{TimeColumn: "t"}, "time", `error: column "t": line 1 has "2011-10-11 13:45:40", which has no offset`},
+		{`{"t":"2011-10-11"}`, Options{TimeColumn: "t"}, "time", `error: column "t": line 1 has "2011-10-11", which has no offset`},
 		{`{"t":1.3183335405e+09}`, Options{TimeColumn: "t", TimeUnit: "s"}, "time", `"2011-10-11T11:45:40.5Z"`},
 		{`{"t":1318333540123456789}`, Options{TimeColumn: "t", TimeUnit: "ns"}, "time", `"2011-10-11T11:45:40.123456789Z"`},
 		{`{"d":20111011,"t":"13:45"}`, Options{DateColumn: "d", TimeColumn: "t", Zone: "UTC"}, "time", `"2011-10-11T13:45:00Z"`},
@@ -92,7 +90,6 @@ func TestFlagsThatMayMissTheirAimWarn(t *testing.T) {
 	}{
 		{Options{Strings: []string{"Zip"}}, `--string "Zip" changes nothing`},
 		{Options{Strings: []string{"zip"}}, ""},
-		{Options{TimeColumn: "day"}, `line 1 has "2025-03-01", which becomes midnight in UTC`},
 		{Options{TimeColumn: "day", Zone: "UTC"}, ""},
 		{Options{TimeColumn: "at"}, ""},
 	} {

@@ -52,7 +52,7 @@ func findLayout(sample []byte, o *Options) (layout, error) {
 			return best, fmt.Errorf("the separator may be %q or %q: give --separator", best.separator, l.separator)
 		}
 	}
-	return best, best.checkTitles()
+	return best, nil
 }
 
 func tryLayout(sample []byte, separator byte, from int, untitled bool) layout {
@@ -107,22 +107,6 @@ func mostFrequent(rows []record, sizeOf func(record) int) (size, count int) {
 		return 1, 0
 	}
 	return size, count
-}
-
-// checkTitles fails if the row right above the header may be the real header.
-func (l *layout) checkTitles() error {
-	if len(l.titles) == 0 {
-		return nil
-	}
-	above := l.titles[len(l.titles)-1]
-	if above.filled() > 1 && above.line+1 == l.header.line && !isComment(above) {
-		return unclearHeader(above.line, l.header.line)
-	}
-	return nil
-}
-
-func unclearHeader(first, second int) error {
-	return fmt.Errorf("the header may be line %d or line %d: give --header-line", first, second)
 }
 
 // columnNames gives each column a name of its own: column_3 for a blank name, and total_2 for a second total.

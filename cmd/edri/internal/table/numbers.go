@@ -66,12 +66,6 @@ func isExponent(s string) bool {
 	return ok && isDigits(s)
 }
 
-// isAmount reports whether a cell is a number with a currency, a percent sign or an accountant's minus.
-func isAmount(cell string) bool {
-	bare := strings.Trim(cell, "$€£¥₹%()- \u00a0\u202f")
-	return bare != cell && bare != "" && strings.Trim(bare, "0123456789.,") == ""
-}
-
 func isDigits(s string) bool {
 	digits, rest := cutDigits(s)
 	return digits != "" && rest == ""

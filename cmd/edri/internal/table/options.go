@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
@@ -24,14 +25,16 @@ type Options struct {
 	DateColumn string
 
 	Separator  string   // one character, or "tab"; default: detected
-	Encoding   string   // of a file that is not UTF-8; default Windows-1252
 	HeaderLine uint     // from 1; default: detected
 	Columns    []string // the names, for a file without a header
 	ShortRows  bool     // missing cells at a row's end are empty
+	Totals     string   // "skip" or "keep", for a last row that begins with a word such as Total
 
 	Strings   []string // columns that stay strings
+	Numbers   []string // columns that become numbers, also from amounts such as $103.00
+	Changes   []string // columns whose type or spelling may differ from the stored events
 	Nulls     []string // cells that count as empty
-	Decimal   string   // "point" or "comma"
+	Decimals  []string // "point" or "comma", or such a word after "COLUMN="
 	DateOrder string   // "dmy", "mdy" or "ymd"
 	Zone      string   // of times without an offset
 	TimeUnit  string   // "s", "ms", "us" or "ns", if TimeColumn has Unix times
@@ -47,10 +50,10 @@ func (o *Options) Check() error {
 		return errors.New("give --header-line or --columns, not both")
 	case o.Separator != "" && o.separator() == 0:
 		return fmt.Errorf("--separator %q: must be tab, or one ASCII character other than a quote", o.Separator)
-	case encodingNamed(o.Encoding) == nil:
-		return fmt.Errorf("--encoding %q: is unknown; give a name such as windows-1250, macintosh or shift_jis", o.Encoding)
-	case !slices.Contains([]string{"", "point", "comma"}, o.Decimal):
-		return fmt.Errorf("--decimal %q: must be point or comma", o.Decimal)
+	case slices.ContainsFunc(o.Decimals, isNoDecimal):
+		return fmt.Errorf("--decimal %q: must be point or comma, or for one column COLUMN=point or COLUMN=comma", strings.Join(o.Decimals, " "))
+	case !slices.Contains([]string{"", "skip", "keep"}, o.Totals):
+		return fmt.Errorf("--totals %q: must be skip or keep", o.Totals)
 	case !slices.Contains([]string{"", "dmy", "mdy", "ymd"}, o.DateOrder):
 		return fmt.Errorf("--date-order %q: must be dmy, mdy or ymd", o.DateOrder)
 	case zoneErr != nil:
@@ -60,7 +63,7 @@ func (o *Options) Check() error {
 	case o.DateColumn != "" && (o.TimeColumn == "" || o.TimeUnit != ""):
 		return errors.New("--date-column needs a --time-column with times of day; for dates alone, give only --time-column")
 	}
-	sample := event.Event{ID: "1", Source: o.source(), Type: cmp.Or(o.Type, "row")}
+	sample := event.Event{ID: "1", Source: o.EventSource(), Type: cmp.Or(o.Type, "row")}
 	return cmp.Or(sample.Validate(), event.CheckUnreserved(o.Stream, o.Type))
 }
 
@@ -75,19 +78,23 @@ func (o *Options) CSVFlag() string {
 		return "--columns"
 	case o.ShortRows:
 		return "--short-rows"
-	case o.Decimal != "":
+	case o.Decimals != nil:
 		return "--decimal"
+	case o.Numbers != nil:
+		return "--number"
+	case o.Totals != "":
+		return "--totals"
 	}
 	return ""
 }
 
 // ConvertsCells reports whether an option says how cells become values, subjects or times.
 func (o *Options) ConvertsCells() bool {
-	return cmp.Or(o.SubjectColumn, o.TimeColumn, o.Decimal, o.DateOrder, o.Zone) != "" || len(o.Strings) > 0 || len(o.Nulls) > 0
+	return cmp.Or(o.SubjectColumn, o.TimeColumn, o.DateOrder, o.Zone) != "" || len(o.Strings)+len(o.Numbers)+len(o.Nulls)+len(o.Decimals) > 0
 }
 
-// source does not depend on the file's name, so a renamed file has the same events.
-func (o *Options) source() string {
+// EventSource returns the source of all events. It does not depend on the file's name, so a renamed file has the same events.
+func (o *Options) EventSource() string {
 	if o.Source == "" && o.Type != "" {
 		return "/import/" + url.PathEscape(o.Type)
 	}
@@ -103,4 +110,15 @@ func (o *Options) separator() byte {
 		return s[0]
 	}
 	return 0
+}
+
+// cutDecimal splits an element of Decimals. The column is empty if the mark is for all columns.
+func cutDecimal(given string) (column, mark string) {
+	at := strings.LastIndexByte(given, '=')
+	return given[:max(at, 0)], given[at+1:]
+}
+
+func isNoDecimal(given string) bool {
+	_, mark := cutDecimal(given)
+	return !slices.Contains(decimals, mark)
 }

@@ -60,12 +60,12 @@ func (rs *Rows) Next() (Row, error) {
 	id := rs.required(r, t.idAt)
 	kind := o.Type + rs.required(r, t.typeAt)
 	stream := o.Stream + rs.required(r, t.streamAt)
-	rs.row.Key = appendCells(appendCells(rs.row.Key, r.source()), []string{o.source(), id, kind, stream})
+	rs.row.Key = appendCells(appendCells(rs.row.Key, r.source()), []string{o.EventSource(), id, kind, stream})
 	if t.idAt < 0 {
 		id = rs.idPrefix + strconv.FormatUint(rs.count, 10)
 	}
 	rs.member("id", id)
-	rs.member("source", o.source())
+	rs.member("source", o.EventSource())
 	rs.member("type", kind)
 	rs.member(event.AttrStream, stream)
 	rs.member("subject", t.attribute(r, t.subjectAt))
@@ -199,7 +199,7 @@ func (c *column) typed(cell string, zone *time.Location) (string, error) {
 		text, err := m.format(wall, zone)
 		return `"` + text + `"`, err
 	case typeNumber:
-		if number, ok := numberIn(c.style, cell); ok {
+		if number, ok := c.number(c.style, cell); ok {
 			return number, nil
 		}
 	case typeBoolean:

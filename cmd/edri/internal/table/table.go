@@ -13,8 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/text/encoding"
-
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/base/zones"
@@ -28,11 +26,13 @@ type Table struct {
 	Count    uint64 // of the rows below the header, without blank rows
 	Digests  Digests
 	Warnings []warnings.Finding
+	// HasForeignIDs: some id is not ASCII, so it depends on the file's encoding.
+	HasForeignIDs bool
 
-	open     func() (io.Reader, error)
-	options  Options
-	zone     *time.Location    // nil: not given
-	encoding encoding.Encoding // nil: UTF-8
+	open    func() (io.Reader, error)
+	options Options
+	zone    *time.Location // nil: not given
+	doubts  []error
 	csvFormat
 	json *jsonFormat // nil: the file is CSV
 
@@ -53,32 +53,23 @@ type Digests struct {
 	Unordered   uint32            // all rows, in any order
 }
 
-// Scan reads a whole CSV file. Each call of open returns the text from its beginning, without a
-// byte-order mark, and with UTF-16 converted to UTF-8.
+// Scan reads a whole CSV file. Each call of open returns the text from its beginning, in UTF-8.
 func Scan(open func() (io.Reader, error), o Options) (*Table, error) {
 	return scanWith(open, o, (*Table).scanCSV)
 }
 
-// scanWith scans the text as UTF-8, and again in another encoding if it is not UTF-8.
 func scanWith(open func() (io.Reader, error), o Options, scan func(*Table) error) (*Table, error) {
 	if err := o.Check(); err != nil {
 		return nil, err
 	}
-	t := newTable(open, o, nil)
-	err := scan(t)
-	if errors.Is(err, errNotUTF8) {
-		t = newTable(open, o, encodingNamed(o.Encoding))
-		err = scan(t)
-	}
-	return t, err
-}
-
-func newTable(open func() (io.Reader, error), o Options, e encoding.Encoding) *Table {
-	t := &Table{open: open, options: o, encoding: e, eventTypes: map[string]bool{}}
+	t := &Table{open: open, options: o, eventTypes: map[string]bool{}}
 	if o.Zone != "" {
 		t.zone, _ = zones.Load(o.Zone) // Check has loaded it
 	}
-	return t
+	if err := scan(t); err != nil {
+		return nil, errors.Join(append(t.doubts, err)...)
+	}
+	return t, nil
 }
 
 // IsJSON reports whether the rows are JSON records.
@@ -99,9 +90,6 @@ func (t *Table) text() (*bufio.Reader, error) {
 	text, err := t.open()
 	if err != nil {
 		return nil, err
-	}
-	if t.encoding != nil {
-		text = t.encoding.NewDecoder().Reader(text)
 	}
 	return bufio.NewReaderSize(text, sampleBytes), nil
 }
@@ -125,8 +113,8 @@ func (t *Table) findAttributes(find func(flag, name string) int) {
 }
 
 // scanRows counts, hashes and observes all rows.
-func (t *Table) scanRows(next func() (record, error), observe func(record) error) (first, last record, _ error) {
-	key := appendCells([]byte(t.options.source()+"\n"), t.layout.header.cells)
+func (t *Table) scanRows(next func() (record, error), observe func(record)) (first record, _ error) {
+	key := appendCells([]byte(t.options.EventSource()+"\n"), t.layout.header.cells)
 	t.Digests.Header = sha256.Sum256(key)
 	all := sha256.New()
 	all.Write(key)
@@ -135,17 +123,14 @@ func (t *Table) scanRows(next func() (record, error), observe func(record) error
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		if err == nil {
-			err = observe(r)
-		}
 		if err != nil {
-			return first, last, err
+			return first, err
 		}
+		observe(r)
 		if t.Count == 0 {
 			first = r
 		}
 		t.Count++
-		last = r
 		key = appendCells(key[:0], r.source())
 		all.Write(key)
 		t.Digests.Unordered += crc32.ChecksumIEEE(key)
@@ -153,7 +138,7 @@ func (t *Table) scanRows(next func() (record, error), observe func(record) error
 	all.Sum(t.Digests.All[:0])
 	t.Digests.First = sha256.Sum256(appendCells(nil, first.source()))
 	t.Digests.Last = sha256.Sum256(key)
-	return first, last, nil
+	return first, nil
 }
 
 // observeCells takes a row that has the right shape, and returns its event's type.
@@ -166,6 +151,7 @@ func (t *Table) observeCells(r record) (eventType string) {
 	if cell := t.timeCell(r); t.dateAt >= 0 && cell != "" {
 		t.times.observe(example{r.place, cell})
 	}
+	t.HasForeignIDs = t.HasForeignIDs || strings.ContainsFunc(t.cell(r, t.idAt), isForeign)
 	eventType = t.options.Type + t.cell(r, t.typeAt)
 	if !t.eventTypes[eventType] && len(t.eventTypes) < maxEventTypes && event.CheckName("type", eventType) == nil {
 		t.eventTypes[eventType] = true
@@ -206,6 +192,16 @@ func (t *Table) timeCell(r record) string {
 
 func (t *Table) warn(w warnings.Warning, format string, args ...any) {
 	t.Warnings = append(t.Warnings, warnings.Finding{Warning: w, Message: fmt.Sprintf(format, args...)})
+}
+
+// maxDoubts bounds the message about a file with very many columns.
+const maxDoubts = 100
+
+// doubt notes that the file can be read in two ways. The message names the flag for each way.
+func (t *Table) doubt(format string, args ...any) {
+	if len(t.doubts) < maxDoubts {
+		t.doubts = append(t.doubts, fmt.Errorf(format, args...))
+	}
 }
 
 // appendCells encodes cells for a hash.

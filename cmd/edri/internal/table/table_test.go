@@ -13,7 +13,14 @@ import (
 )
 
 func scan(text string, o Options) (*Table, error) {
-	return Scan(func() (io.Reader, error) { return strings.NewReader(text), nil }, o)
+	return decided(Scan(func() (io.Reader, error) { return strings.NewReader(text), nil }, o))
+}
+
+func decided(table *Table, err error) (*Table, error) {
+	if err != nil {
+		return nil, err
+	}
+	return table, table.Decide(nil)
 }
 
 // read returns one member of each event, or the errors, between spaces.
@@ -60,7 +67,7 @@ func TestFilesAsSpreadsheetsSaveThemHaveTheSameRowsAndDigests(t *testing.T) {
 	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(plain) }
 	reference, _ := scan(plain, Options{})
 	for _, text := range []string{
-		plain, with(",", ";"), with(",", "\t"), with(",", "|"), with("\n", "\r\n"), with("\n", "\r"), with("ö", "\xf6"),
+		plain, with(",", ";"), with(",", "\t"), with(",", "|"), with("\n", "\r\n"), with("\n", "\r"),
 		"sep=:\r\n" + with(",", ":"), strings.TrimSpace(plain), plain + "\x1a", with("7\n", "7\n\n,,\n \n"), with("7", `"7"`),
 		"Orders\n" + plain, "Orders,,\n,,\n" + plain, "Orders, March\n\n" + plain, "# a, b\n" + plain,
 		"a\nb\nc\nd\ne\n" + with(",", ";"), with("7\n", "7\n\ufeffcity,zip,n\n"), with("n\n", "n,\n", "7\n", "7,\n", ",\n", ",,\n"),
@@ -85,6 +92,7 @@ func TestAColumnHasOneType(t *testing.T) {
 		"1|9007199254740993":             `"1" "9007199254740993"`,
 		"+4930123456":                    `"+4930123456"`,
 		"12e999":                         `"12e999"`,
+		"1,5|2":                          "1.5 2",
 		"DE|NA| 5\" disk":                `"DE" "NA" " 5\" disk"`,
 		"1.2.10":                         `"1.2.10"`,
 		"TRUE|false|NULL":                "true false null",
@@ -107,14 +115,25 @@ func TestADoubtNamesTheFlagThatSettlesIt(t *testing.T) {
 		with       Options
 		want       string
 	}{
-		{"a;b\nx;1,234", "--decimal", Options{Decimal: "comma"}, `{"a":"x","b":1.234}`},
-		{"a;b\nx;1.234", "--decimal", Options{Decimal: "comma"}, `{"a":"x","b":1234}`},
-		{"lat;people\n52.52;1.234", "--decimal", Options{Decimal: "comma", Strings: []string{"lat"}}, `{"lat":"52.52","people":1234}`},
-		{"a,b\nx,\"1,234\"", "--decimal", Options{Decimal: "point"}, `{"a":"x","b":1234}`},
+		{"a;b\nx;1,234", "--decimal", Options{Decimals: []string{"comma"}}, `{"a":"x","b":1.234}`},
+		{"a;b\nx;1.234", "--decimal", Options{Decimals: []string{"comma"}}, `{"a":"x","b":1234}`},
+		{"lat\tprice\n52.5163\t1,799", "--decimal", Options{Decimals: []string{"comma"}}, `{"lat":52.5163,"price":1.799}`},
+		{"lat;price\n52.516;12,50", "--decimal", Options{Decimals: []string{"point"}}, `{"lat":52.516,"price":12.50}`},
+		{"lat;price\n52.516;1,799", "--decimal", Options{Decimals: []string{"lat=point", "comma"}}, `{"lat":52.516,"price":1.799}`},
+		{"a\n1.234", "--decimal", Options{Decimals: []string{"comma"}}, `{"a":1234}`},
+		{"a,b\nx,\"1,2\"", "--decimal", Options{Decimals: []string{"comma"}}, `{"a":"x","b":1.2}`},
+		{"a,b\n13/02/2024,01/02/2024", "--date-order", Options{DateOrder: "dmy"}, `{"a":"2024-02-13","b":"2024-02-01"}`},
+		{"a,b\nx,$103.00", "--number", Options{Numbers: []string{"b"}}, `{"a":"x","b":103.00}`},
+		{"a,b\nx,3.10\ny,3.1", "--number", Options{Numbers: []string{"b"}}, `{"a":"x","b":3.10} {"a":"y","b":3.1}`},
+		{"a,b\nx,12E3", "--string", Options{Strings: []string{"b"}}, `{"a":"x","b":"12E3"}`},
+		{"a,b\nx,NA", `--null "NA"`, Options{Nulls: []string{"NA"}}, `{"a":"x","b":null}`},
+		{"a,b\nx,1\n,Total", "--totals", Options{Totals: "skip"}, `{"a":"x","b":1}`},
+		{"a,b\nx,1\nSum,1\n,", "--totals", Options{Totals: "keep"}, `{"a":"x","b":1} {"a":"Sum","b":1}`},
+		{"x y\n1 2", "--separator", Options{Separator: " "}, `{"x":1,"y":2}`},
+		{"0 0\n1 1", "--separator", Options{Separator: " ", Columns: []string{"x", "y"}}, `{"x":0,"y":0} {"x":1,"y":1}`},
 		{"a,b\nx,\"1,2\"", "--string", Options{Strings: []string{"b"}}, `{"a":"x","b":"1,2"}`},
 		{"a\n01/02/2024", "--date-order", Options{DateOrder: "mdy"}, `{"a":"2024-01-02"}`},
 		{"a\n13/02/99", "--date-order", Options{DateOrder: "dmy"}, `{"a":"1999-02-13"}`},
-		{"a\n\xcf\xf0\xe8\xe2\xe5\xf2", "--encoding", Options{Encoding: "windows-1251"}, `{"a":"Привет"}`},
 		{"x,1\ny,2", "--columns", Options{Columns: []string{"a", "b"}}, `{"a":"x","b":1} {"a":"y","b":2}`},
 		{"Orders,March\na,b\nx,1", "--header-line", Options{HeaderLine: 2}, `{"a":"x","b":1}`},
 		{"a,b,c;d\nx,y,z;z", "--separator", Options{Separator: ","}, `{"a":"x","b":"y","c;d":"z;z"}`},
@@ -132,20 +151,23 @@ func TestADoubtNamesTheFlagThatSettlesIt(t *testing.T) {
 func TestOddHeadersAndRows(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"a,a,,a_2\n1,2,3,4":       `{"a":1,"a_3":2,"column_3":3,"a_2":4}`,
-		",a\n0,1.234":             `{"column_1":0,"a":1.234}`,
-		"a,b,\nx,y,z\nx,y,z":      `{"a":"x","b":"y","column_3":"z"} {`,
-		"land,2019\nx,1":          `{"land":"x","2019":1}`,
-		"a, b\n1, x":              `{"a":1,"b":"x"}`,
-		"a;b\n1,5;1.234":          `{"a":1.5,"b":1234}`,
-		"a,b\n1,2\nx,y,z\n3,4":    `{"a":1,"b":2} bad: line 3 has 3 cells`,
-		"a,b\n1,2\n\"x\"y,z":      `{"a":1,"b":2} bad: line 3: a quoted cell`,
-		"a,b\n1,\"x\n2,y":         "error: line 2: a quoted cell",
-		"a,b\n1,\"x\n2,\"y\"":     "error: line 2: a quoted cell",
-		"a;b\nx;1.5\ny;1,5":       `error: column "b": line 3 has "1,5", but line 2`,
-		"a\n13/1/2024\n1/13/2024": `error: column "a": line 3`,
-		"a\nKöln\nK\xf6ln":        "error: the file is not UTF-8",
-		"":                        "error: the file ends before",
+		"a,a,,a_2\n1,2,3,4":        `{"a":1,"a_3":2,"column_3":3,"a_2":4}`,
+		",a\n0,1.234":              `{"column_1":0,"a":1.234}`,
+		"a,b,\nx,y,z\nx,y,z":       `{"a":"x","b":"y","column_3":"z"} {`,
+		"land,2019\nx,1":           `{"land":"x","2019":1}`,
+		"a, b\n1, x":               `{"a":1,"b":"x"}`,
+		"a,b\n1.234,\"1,234\"":     `{"a":1.234,"b":1234}`,
+		"2019,2020\n1,2":           `{"2019":1,"2020":2}`,
+		"address1,Q1\n5 Main St,7": `{"address1":"5 Main St","Q1":7}`,
+		"city name\nNew York":      `{"city name":"New York"}`,
+		"v,n\n3.10,1e5\n4.1,1.2E3": `{"v":3.10,"n":1e5}`,
+		"a,b\n1,2\nx,y,z\n3,4":     `{"a":1,"b":2} bad: line 3 has 3 cells`,
+		"a,b\n1,2\n\"x\"y,z":       `{"a":1,"b":2} bad: line 3: a quoted cell`,
+		"a,b\n1,\"x\n2,y":          "error: line 2: a quoted cell",
+		"a,b\n1,\"x\n2,\"y\"":      "error: line 2: a quoted cell",
+		"a;b\nx;1.5\ny;1,5":        `error: column "b": line 3 has "1,5", but line 2`,
+		"a\n13/1/2024\n1/13/2024":  `error: column "a": line 3`,
+		"":                         "error: the file ends before",
 		"a,a,a_3,a,,column_5,column_5\n1,2,3,4,5,6,7": `{"a":1,"a_2":2,"a_3":3,"a_4":4,"column_5_2":5,"column_5":6,"column_5_3":7}`,
 	} {
 		if got := read(t, text, Options{}, "data"); !strings.HasPrefix(got, want) {
@@ -171,9 +193,10 @@ func TestTimesOfEvents(t *testing.T) {
 		{"2026-10-25 02:30", berlin, "skip or repeat"},
 		{"2026-10-25 03:30", berlin, "2026-10-25T02:30:00Z"},
 		{"2018-11-04", Options{Zone: "America/Sao_Paulo"}, "2018-11-04T03:00:00Z"},
-		{"20111011", Options{}, "2011-10-11T00:00:00Z"},
-		{"2011-10-11\nx,2011-02-30", Options{}, `bad: line 3 has "2011-02-30"`},
-		{"2011-10-11\nx,", Options{}, "needs a value"},
+		{"2011-10-11", Options{}, "--zone"},
+		{"20111011", Options{Zone: "UTC"}, "2011-10-11T00:00:00Z"},
+		{"2011-10-11\nx,2011-02-30", berlin, `bad: line 3 has "2011-02-30"`},
+		{"2011-10-11\nx,", berlin, "needs a value"},
 		{"1318333540", Options{}, "--time-unit"},
 		{"1318333540250", Options{TimeUnit: "s"}, "--time-unit"},
 		{"1318333540250.5", Options{TimeUnit: "ms"}, "2011-10-11T11:45:40.2505Z"},
@@ -185,14 +208,17 @@ func TestTimesOfEvents(t *testing.T) {
 	}
 }
 
-func TestALoneRowIsNoHeader(t *testing.T) {
+func TestNoRowIsLostAsAHeader(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{"2025-03-14,Corner shop,-3.50\n", "shop;-3,50", "14 Mar 2025\tshop", "42", "x,1\nx,1\n", "shop,$3.50", "Laden;1.234,50 €", "ann,01067"} {
+	for _, text := range []string{"2025-03-14,Corner shop,-3.50\n", "shop;-3,50", "14 Mar 2025\tshop", "42", "x,1\nx,1\n", "shop,$3.50", "Laden;1.234,50 €", "ann,01067",
+		"shop,2000", "A-17,ann", "shop,2000\nbar,2001", "A-17,ann\nBC-2,bob", "01067,ann\n10115,bob", "ann,$5\nbob,$6.50", "a@b.c,ann\nd@e.f,bob",
+		"9b2f0c1e-aa,ann\n00c1d2e3-0b,bob", "12,ann\n12a,bob\n7,cat", "09:30,ann\n10:00,bob",
+	} {
 		if got := read(t, text, Options{}, "data"); !strings.Contains(got, "--columns if the file has no header") {
 			t.Errorf("%q gives %s", text, got)
 		}
 	}
-	for text, o := range map[string]Options{"day,shop,total\n": {}, "land,2019,2020": {}, ",a,$,%,Q1": {}, "id,1,2": {HeaderLine: 1}} {
+	for text, o := range map[string]Options{"day,shop,total\n": {}, "land,2019,2020": {HeaderLine: 1}, ",a,$,%,Q1": {}, "id,1,2": {HeaderLine: 1}} {
 		if got := read(t, text, o, "data"); got != "" {
 			t.Errorf("the header %q gives %s", text, got)
 		}
@@ -239,14 +265,13 @@ func TestAColumnHasTheSubjects(t *testing.T) {
 	}
 }
 
-func TestALateWordMakesStringsAndWarns(t *testing.T) {
+func TestALateWordIsADoubt(t *testing.T) {
 	t.Parallel()
 	text := "n\n" + strings.Repeat("123\n", 100_000) + "?\n"
-	table, err := scan(text, Options{})
-	if err != nil || table.Columns()[0].Type != typeString || !strings.Contains(messages(table), `line 100002 has "?"`) {
-		t.Errorf("got %v, %q, %v", table.Columns(), messages(table), err)
+	if _, err := scan(text, Options{}); err == nil || !strings.Contains(err.Error(), `line 100002 has "?": give --null "?"`) {
+		t.Errorf("got %v", err)
 	}
-	table, err = scan(text, Options{Nulls: []string{"?"}})
+	table, err := scan(text, Options{Nulls: []string{"?"}})
 	if err != nil || table.Columns()[0].Type != typeNumber || table.Warnings != nil {
 		t.Errorf("with --null: got %v, %q, %v", table.Columns(), messages(table), err)
 	}
@@ -267,9 +292,9 @@ func TestMemoryDoesNotGrowWithTheFile(t *testing.T) {
 	slow.Test(t)
 	var sizes []int64
 	body := strings.Repeat("some words,12.5\n", 300_000)
-	table, err := Scan(func() (io.Reader, error) {
+	table, err := decided(Scan(func() (io.Reader, error) {
 		return io.MultiReader(strings.NewReader("a,b\n"), heapProbe{&sizes}, strings.NewReader(body), heapProbe{&sizes}), nil
-	}, Options{})
+	}, Options{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -290,22 +315,24 @@ func FuzzEachRowIsAnEventOrAnError(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) { read(t, text, Options{}, "data") })
 }
 
-func TestCodesAndCellsBetweenSpacesAreNoticed(t *testing.T) {
+func TestAmountsBecomeNumbers(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]string{
-		"v,n\n3.10,1\n3.1,2\n":       "--string",
-		"v,n\n12E3,1\n":              "--string",
-		"v,n\n3.10,1e5\n4.1,1.2E3\n": "",
-		"x  y\n1  2\n":               "one column",
-		"city name\nNew York\n":      "",
+	for cells, want := range map[string]string{
+		"$103.00|$1,200.00|-$5|$-6|($7.50)|$(8)|9.00-|0|NA": "103.00 1200.00 -5 -6 -7.50 -8 -9.00 0 null",
+		"1.234,50 €|−3\u00a0€|1 200 €":                      "1234.50 -3 1200",
+		"CHF 1'234.50|7 CHF":                                "1234.50 7",
+		"5%|12.5 %|0":                                       "5 12.5 0",
+		"$5|€5":                                             "numbers would lose the unit",
+		"5%|0.5":                                            "numbers would lose the unit",
+		"$5|$1.2M":                                          `line 3 has "$1.2M", which is no number`,
+		"$5|-($5)":                                          "which is no number",
+		"$1,200":                                            "--decimal",
 	} {
-		table, err := scan(text, Options{})
-		if got := messages(table); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
-			t.Errorf("%q: got %q, %v", text, got, err)
+		got := read(t, "k;v\nx;"+strings.ReplaceAll(cells, "|", "\nx;"), Options{Numbers: []string{"v"}}, "data")
+		got = strings.NewReplacer(`{"k":"x","v":`, "", "}", "").Replace(got)
+		if got != want && !(strings.HasPrefix(got, "error") && strings.Contains(got, want)) {
+			t.Errorf("%s gives %s, want %s", cells, got, want)
 		}
-	}
-	if got := read(t, "0 0 0\n1 1 1\n", Options{}, "data"); !strings.Contains(got, "numbers between spaces") {
-		t.Errorf("got %s", got)
 	}
 }
 

@@ -2,8 +2,8 @@ title: The command line
 warnings:
   - code: doubtful-time
     in: [cli]
-    meaning: A delayed event's time has passed, or an import reads a date in UTC.
-    remedy: Check the time, or give the import a `--zone`.
+    meaning: A delayed event's time has passed.
+    remedy: Check the time.
 
   - code: target-changed
     in: [cli]

@@ -26,13 +26,14 @@ A JSON record becomes the event's data as it is. In the flags, a column is a pat
 actor.login.
 
 In CSV, numeric columns become JSON numbers, but if any value has leading zeros, such as
-00501, all values in its column stay strings. The command detects the separator, the
-encoding and the header. If the file can be read in more than one way, nothing is stored,
-and the error says how to resolve the ambiguity.
+00501, all values in its column stay strings. --number also makes numbers of amounts such
+as $103.00. The command finds the separator and the header.
 
-The command reads all rows before it stores the first. It warns if a column has another type
-than in the stored events of the same type. With --fail-on-warning, a warning about the
-columns or the encoding ends the import with exit code 1, and nothing is stored.`
+The command reads all rows before it stores the first, and never guesses. If the file can
+be read in more than one way, nothing is stored, and the error names all flags that the
+file needs. A column that is stored as strings stays strings. Any other change of a
+column's type needs --accept-change. A file without ids that has rows of an earlier import
+needs --new-rows, unless it only continues that import.`
 
 // addTableFlags returns a function that gives the options, or nil if none of the flags is set.
 func addTableFlags(to *pflag.FlagSet) func() *table.Options {
@@ -48,15 +49,17 @@ func addTableFlags(to *pflag.FlagSet) func() *table.Options {
 	flags.StringVar(&o.TimeColumn, "time-column", "", "rows: column with each event's time")
 	flags.StringVar(&o.DateColumn, "date-column", "", "rows: column with each event's date, if --time-column has only the time of day")
 	flags.StringVar(&o.Separator, "separator", "", "CSV: character between cells, or tab; default detected")
-	flags.StringVar(&o.Encoding, "encoding", "", "rows: encoding of a file that is neither UTF-8 nor UTF-16; default windows-1252 for CSV")
 	flags.UintVar(&o.HeaderLine, "header-line", 0, "CSV: number of the line with the columns' names; default detected")
 	flags.StringSliceVar(&o.Columns, "columns", nil, "CSV: names of the columns of a file without a header")
 	flags.BoolVar(&o.ShortRows, "short-rows", false, "CSV: take missing cells at a row's end as empty")
+	flags.StringVar(&o.Totals, "totals", "", "CSV: skip or keep a last row that begins with a word such as Total")
+	flags.StringArrayVar(&o.Numbers, "number", nil, "CSV: column whose values are stored as numbers, also from amounts such as $103.00 or 5%; may be repeated")
+	flags.StringArrayVar(&o.Changes, "accept-change", nil, "rows: column whose type or spelling may differ from the stored events; may be repeated")
 	flags.StringArrayVar(&o.Strings, "string", nil, "rows: column whose values are stored as strings; may be repeated")
 	flags.StringArrayVar(&o.Nulls, "null", nil, "rows: cell that means no value, such as ?; may be repeated")
-	flags.StringVar(&o.Decimal, "decimal", "", "CSV: decimal mark, point or comma")
+	flags.StringArrayVar(&o.Decimals, "decimal", nil, "CSV: decimal mark of the columns that do not show theirs, point or comma; COLUMN=comma is for one column; may be repeated")
 	flags.StringVar(&o.DateOrder, "date-order", "", "rows: order in dates such as 01/02/2024: dmy, mdy or ymd")
-	flags.StringVar(&o.Zone, "zone", "", "rows: IANA time zone of times without an offset, such as UTC or Europe/Berlin")
+	flags.StringVar(&o.Zone, "zone", "", "rows: IANA time zone of dates and times without an offset, such as UTC or Europe/Berlin")
 	flags.StringVar(&o.TimeUnit, "time-unit", "", "rows: unit of Unix times in --time-column: s, ms, us or ns")
 	to.AddFlagSet(flags)
 	return func() (given *table.Options) {

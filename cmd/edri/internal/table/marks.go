@@ -1,0 +1,65 @@
+package table
+
+import (
+	"bytes"
+	"encoding/json"
+	"hash/maphash"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+
+	"github.com/edri-io/edri/event"
+)
+
+// A mark is a hash of an event's type and of the values in its data. It is the same for a row that was imported with
+// other names of columns, another decimal mark, without spaces as separators, or as a string instead of a number. Marks are never stored.
+//
+// Releases before 0.8 read any file that was not UTF-8 as Windows-1252. So a stored character of that code page may
+// stand for any character outside ASCII, and marks do not tell such characters apart.
+
+var markSeed = maphash.MakeSeed()
+
+// StoredMark returns the mark of a stored event.
+func StoredMark(e *event.Event) uint64 { return markOf(e, isWestern) }
+
+// RowMarks returns the marks that a row's event has if it was stored as it is, and if it was stored garbled.
+func RowMarks(e *event.Event) [2]uint64 { return [2]uint64{markOf(e, isWestern), markOf(e, isForeign)} }
+
+func isForeign(r rune) bool { return r >= utf8.RuneSelf }
+
+func isWestern(r rune) bool {
+	if !isForeign(r) {
+		return false
+	}
+	_, ok := charmap.Windows1252.EncodeRune(r)
+	return ok
+}
+
+func markOf(e *event.Event, isUnknown func(rune) bool) uint64 {
+	values := append(appendWord(nil, e.Type, isUnknown), 0)
+	var compact bytes.Buffer
+	if json.Compact(&compact, e.Data) != nil {
+		return maphash.Bytes(markSeed, values)
+	}
+	walk(compact.Bytes(), func(s scalar) {
+		for word := range strings.SplitSeq(strings.TrimSpace(s.cell()), " ") {
+			values = append(appendWord(values, word, isUnknown), 0)
+		}
+	})
+	return maphash.Bytes(markSeed, values)
+}
+
+// appendWord leaves out a number's decimal point, and the zeros that end its fraction.
+func appendWord(b []byte, word string, isUnknown func(rune) bool) []byte {
+	if whole, fraction, _ := strings.Cut(word, "."); isDigits(strings.TrimPrefix(whole, "-")) && isDigits(fraction) {
+		word = whole + strings.TrimRight(fraction, "0")
+	}
+	for _, r := range word {
+		if isUnknown(r) {
+			r = utf8.RuneError
+		}
+		b = utf8.AppendRune(b, r)
+	}
+	return b
+}
