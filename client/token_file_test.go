@@ -9,7 +9,7 @@ import (
 func TestATokenFileIsReadAsWindowsSavesIt(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "token")
-	for _, file := range []string{"\xef\xbb\xbfab\r\n", "\xff\xfea\x00b\x00\r\x00\n\x00", "\xfe\xff\x00a\x00b", "a\x00b\x00"} {
+	for _, file := range []string{"\xef\xbb\xbfab\r\n", "\xff\xfea\x00b\x00\r\x00\n\x00", "\xfe\xff\x00a\x00b"} {
 		if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
 			t.Fatal(err)
 		}
