@@ -58,9 +58,14 @@ type Query struct {
 	// counts from the beginning of the read, also after a Cursor.
 	//
 	// The operators <, <=, > and >= compare a number with a numeric string by value. They compare two strings
-	// chronologically if both are times. An event without a time is compared by its stamp. See also
-	// Reader.OnWhereWarnings.
+	// chronologically if both are times. An event without a time is compared by its stamp.
+	//
+	// A read fails with the code invalid if the condition misreads a value, as data.total = 1250 does with "1250.00". A
+	// tail is refused only when it begins. To overrule this check, put the condition into unchecked(…).
 	Where string
+	// LenientWhere reports misread values to Reader.OnWhereWarnings, and lets the read go on. It is for a program that
+	// follows the history with repeated reads, and must not stop at a later event.
+	LenientWhere bool
 	// StrictWhere evaluates the Where condition as clusters did before feature level 6. Comparisons then do not
 	// convert strings to numbers or times, and do not use the stamp of an event that has no time.
 	StrictWhere bool

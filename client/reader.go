@@ -100,7 +100,7 @@ func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 	}
 	r.warnOfWhere = func(found []string) {
 		for _, warning := range found {
-			c.urgent.Warn(warnings.DoubtfulWhere, "a read may select other events than you mean", "warning", warning)
+			c.urgent.Warn(warnings.UnmatchedField, "a read may select other events than you mean", "warning", warning)
 		}
 	}
 	r.ctx, r.cancel = c.cluster.Until(ctx)
@@ -141,9 +141,10 @@ func (r *Reader) OnProgress(f func(event.Position)) { r.progress = f }
 // Call OnWarning before Next.
 func (r *Reader) OnWarning(f func(warning string)) { r.warn = f }
 
-// OnWhereWarnings makes Next call f if a path in the query's Where was missing from every event, or if values could not
-// be compared. That happens at the end of a read, or when a tail has caught up. The counts in the warnings include the
-// events before the query's Cursor. Without f, Config.Logger gets the warnings. Call OnWhereWarnings before Next.
+// OnWhereWarnings makes Next call f if a path in the query's Where was missing from every event, or if a tail or a lenient
+// read has misread values. That happens at the end of a read, or when a tail has caught up. The counts in the warnings
+// include the events before the query's Cursor. Without f, Config.Logger gets the warnings. Call OnWhereWarnings before
+// Next.
 func (r *Reader) OnWhereWarnings(f func(warnings []string)) { r.warnOfWhere = f }
 
 // Event returns the current event.
@@ -272,6 +273,7 @@ func (r *Reader) open(ctx context.Context, f nodes.Freshness) (received bool, er
 	request.Msg.Progress = r.progress != nil
 	if r.query.Where != "" {
 		request.Header().Set(filter.StrictHeader, strconv.FormatBool(r.query.StrictWhere))
+		request.Header().Set(filter.LenientHeader, strconv.FormatBool(r.query.LenientWhere))
 	}
 	readrights.SetHeader(ctx, request.Header())
 	stream, err := procedure.OpenRequest(ctx, r.server, request)

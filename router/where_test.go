@@ -64,7 +64,7 @@ func TestFindingsOutlastALeaderAndCountEachEventOnce(t *testing.T) {
 	s.wantWarning("")
 	s.append("paid", "other/x")
 	s.wantWarning("no event has ext.partitionkey (1 event searched)")
-	s.append("paid/x", "paid/y")
+	s.append("paid/x1", "paid/y1")
 	for _, wait := range []int{1, 10} { // before and after the cursor is written
 		for range wait {
 			s.wait(2 * saveEvery)

@@ -34,8 +34,8 @@ var whereEvents = []event.Event{
 }
 
 var whereTable = []struct{ where, want string }{
-	{`data.total = 70.5`, "a"},
-	{`data.total != 70.5`, "bcdef"},
+	{`unchecked(data.total = 70.5)`, "a"},
+	{`unchecked(data.total != 70.5)`, "bcdef"},
 	{`data.total > 9007199254740992`, "b"},
 	{`data.items[*].sku = "y" or data["odd name"] = null`, "ab"},
 	{`time >= "2020-03-01" and time < "2020-04-01"`, "a"},
@@ -229,7 +229,7 @@ func TestAWhereRevealsNothingAboutHiddenEvents(t *testing.T) {
 	g.role("bob", "read streams *", "define,read subscriptions *", "append streams dead/*")
 	for as, s := range map[string]event.Subscription{
 		"ann": {Name: "ann", Stream: "open", Where: `stream = "orders" or data = 1`},
-		"bob": {Name: "bob", Where: `type prefix "edri." or data = 1`},
+		"bob": {Name: "bob", Where: `type prefix "edri." or unchecked(data = 1)`},
 	} {
 		_, err := g.as(as).CreateSubscription(g.ctx, s, managers.Start{First: true})
 		g.fine(err)

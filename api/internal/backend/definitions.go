@@ -18,11 +18,15 @@ type definitions struct {
 var _ saferules.Stored = (*definitions)(nil)
 
 func (d *definitions) mayDefine(object core.Object, name string) bool {
+	return d.may(core.Right{Verb: core.Define, Object: object, Name: name})
+}
+
+func (d *definitions) may(right core.Right) bool {
 	if d.grants == nil {
 		return true
 	}
 	grants, _ := d.grants()
-	return grants.Everything() || grants.Allows(core.Right{Verb: core.Define, Object: object, Name: name})
+	return grants.Everything() || grants.Allows(right)
 }
 
 func (d *definitions) Schedule(name string) (spec []byte, fired uint64) {

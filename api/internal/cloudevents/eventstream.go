@@ -75,7 +75,10 @@ func (s *Routes) writeEventStream(w http.ResponseWriter, r *http.Request, reques
 func (s *Routes) tailAfter(ctx context.Context, request *edriv1.ReadRequest, last string) (tail *reading.Scan, reset event.Code, err error) {
 	if last == "" {
 		tail, err = reading.BeginScan(ctx, s.Service, auth.CallerOf(ctx), request, true)
-		return tail, "", err
+		if err != nil {
+			return nil, "", err
+		}
+		return tail, "", tail.CheckTail()
 	}
 	parsed, wrong := sse.ParseSearchID(last)
 	id := parsed.ID

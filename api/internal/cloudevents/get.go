@@ -120,6 +120,9 @@ func (s *Routes) getEvents(w http.ResponseWriter, r *http.Request) error {
 		return event.Errorf(event.CodeInvalid, "limit %d: at most %d events in a batch", request.Limit, maxBatch)
 	}
 	scan, err := reading.BeginScan(r.Context(), s.Service, auth.CallerOf(r.Context()), request, follow)
+	if err == nil {
+		err = scan.CheckTail()
+	}
 	if err != nil {
 		return err
 	}

@@ -35,10 +35,11 @@ const (
 //
 //	forward   looked < lo ……… hi      reverse   lo ……… hi < looked
 type Scan struct {
-	node  backend.Node
-	Query log.Query
-	Epoch event.Epoch // of the journal at the beginning; another one ends the scan
-	Tail  bool        // goes on with later events
+	node    backend.Node
+	Query   log.Query
+	Epoch   event.Epoch // of the journal at the beginning; another one ends the scan
+	Tail    bool        // goes on with later events
+	resumed bool        // with a cursor
 	// Whole are types of which no event may be missing, though the query does not name them: a
 	// rule of retention may have ended those of one type.
 	Whole []string
@@ -81,6 +82,9 @@ func NewScan(node backend.Node, r *edriv1.ReadRequest, tail bool) (*Scan, error)
 	if err != nil {
 		return nil, err
 	}
+	if search != nil {
+		search.Refuses = !tail
+	}
 	v := node.View()
 	defer v.Close()
 	s := &Scan{node: node, Query: q, Search: search, Epoch: v.Epoch, Tail: tail, left: r.Limit, tells: r.Progress, Most: batchPositions}
@@ -102,6 +106,7 @@ func NewScan(node backend.Node, r *edriv1.ReadRequest, tail bool) (*Scan, error)
 		s.warnsAtEnd = q.From == 0 || q.To == 0 || q.From < q.To // a read of one position shows whether its event is there
 	}
 	if r.Cursor != "" {
+		s.resumed = true
 		if err := s.resume(r.Cursor); err != nil {
 			return nil, err
 		}

@@ -28,6 +28,8 @@ type search struct {
 	began int64                // relative times count from here; 0: it has none
 	slots *backend.SearchSlots // of which the batch has one
 
+	// Refuses is true if the read fails when its where misreads a value. Otherwise the reader gets warnings.
+	Refuses  bool
 	findings filter.Findings
 	caughtUp bool     // a tail has reached the journal's end before
 	warnings []string // until the reader is told
@@ -82,6 +84,9 @@ func NextBatch(ctx context.Context, s *backend.Service, scan *Scan, emit func(*l
 	defer s.SearchSlots.Release()
 	scan.Search.slots = s.SearchSlots
 	events, caughtUp, err = scan.Batch(emit)
+	if err == nil && scan.hi < scan.Lo {
+		err = scan.refuseMisspelling()
+	}
 	if err == nil && (caughtUp || scan.Over()) {
 		scan.warnOfFindings()
 	}
@@ -116,6 +121,10 @@ func (b *searchBatch) selects(r *log.Record) (bool, error) {
 	b.cache.Reset()
 	selected := b.Where.Matches(&h, r.Stream, r.Stamp, &b.cache)
 	b.findings.Note(b.Where, &h, r.Position, &b.cache)
+	b.findings.NoteSpellings(b.Where, &h, r.Position)
+	if b.Refuses && b.cache.HasDoubts() {
+		return selected, b.Where.Refusal(&b.findings, false, func(event.Position) ([]byte, string, int64) { return r.Event, r.Stream, r.Stamp })
+	}
 	return selected, nil
 }
 

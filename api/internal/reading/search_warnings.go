@@ -2,9 +2,11 @@ package reading
 
 import (
 	"github.com/edri-io/edri/api/internal/auth"
+	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/log"
 )
 
 const (
@@ -13,6 +15,27 @@ const (
 	// tailSample is how many events a tail that began with none must see before it warns of a path.
 	tailSample = 100
 )
+
+// CheckTail refuses a new tail whose where misreads the newest events. Nothing checks a tail that continues.
+func (s *Scan) CheckTail() error {
+	if !s.Tail || s.Search == nil || s.resumed {
+		return nil
+	}
+	v := s.node.View()
+	defer v.Close()
+	rights := s.Reader.EventRights()
+	return backend.CheckWhere(v, s.Query, s.Search.Where, func(r *log.Record, _ *event.Header) bool { return !rights.Hides(r) })
+}
+
+// refuseMisspelling judges the paths of a read that has seen all its events.
+func (s *Scan) refuseMisspelling() error {
+	if !s.Search.Refuses || !s.Search.findings.LacksPaths() {
+		return nil
+	}
+	v := s.node.View()
+	defer v.Close()
+	return s.Search.Where.Refusal(&s.Search.findings, true, ExamplesFor(s.Reader, v))
+}
 
 // warnOfFindings prepares the warnings of a search that has ended or caught up. A read that its limit has
 // ended does not warn of paths, since the next page may have them.

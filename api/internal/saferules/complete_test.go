@@ -38,6 +38,8 @@ func (s stored) Schedule(name string) ([]byte, uint64) {
 
 func (s stored) Subscription(name string) []byte { return map[string][]byte{"old": s.config}[name] }
 
+func (stored) CheckWhere(*event.Subscription) error { return nil }
+
 var nothingStored saferules.Stored = stored{}
 
 // The node adds the text between « and » to each commit.

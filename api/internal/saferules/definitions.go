@@ -14,6 +14,8 @@ type Stored interface {
 	Schedule(name string) (spec []byte, fired uint64)
 	// Subscription returns the encoded edri.v1.SubscriptionConfig, or nil.
 	Subscription(name string) []byte
+	// CheckWhere refuses a where that misreads the stored events. The subscription has only its name and its selection.
+	CheckWhere(s *event.Subscription) error
 }
 
 func defines(op uint32) bool {

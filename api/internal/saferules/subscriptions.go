@@ -34,6 +34,12 @@ func checkSubscription(op uint32, body []byte, stored Stored) error {
 	if err := checkSelection(config, before); err != nil {
 		return err
 	}
+	if config.Where != before.Where && config.Version >= before.Version {
+		s := event.Subscription{Name: name, Stream: config.Stream, StreamPrefix: config.StreamPrefix, Filter: filterOf(config), Where: config.Where}
+		if err := stored.CheckWhere(&s); err != nil {
+			return err
+		}
+	}
 	replaces := isCreate && wire.Find(body, subscriptionEnsure).Value != 0 || !isCreate && wire.Find(body, subscriptionForce).Value == 0
 	if !replaces || config.Version != before.Version { // apply refuses a lower version
 		return nil

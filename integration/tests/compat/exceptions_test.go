@@ -28,6 +28,13 @@ var exceptions = []exception{
 		steps:     []edit{{"docs/guides/events/history.md", "subscriptions create review", "subscriptions create review --from now"}},
 	},
 	{
+		page:      "reference/data/where.md",
+		typist:    "history",
+		failure:   "data.customer could not be compared",
+		changelog: "A `where` that misreads values is refused.",
+		steps:     []edit{{"docs/reference/data/where.md", "'data.customer = 159'", "'unchecked(data.customer = 159)'"}},
+	},
+	{
 		page:      "guides/protocols/http-consume.md",
 		typist:    "http",
 		failure:   "lacks the stored filter's condition on the type",

@@ -12,6 +12,7 @@ type drawnQuestion struct {
 	args []string // of the command line
 	duck string
 	// plain is true if the question follows the manual. Its answer must be right, and have no warning.
+	// Any other question may be refused.
 	plain bool
 }
 

@@ -23,7 +23,7 @@ var (
 const questionsPerSeed = 160
 
 // The three SDKs and imports of CSV and of JSON records write drawn orders. DuckDB gets the same values in their proper types.
-func TestDrawnQuestionsGetDuckDBsAnswerOrAWarning(t *testing.T) {
+func TestDrawnQuestionsGetDuckDBsAnswerOrARefusal(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	outside.Program(t, "duckdb")
@@ -52,7 +52,7 @@ func TestDrawnQuestionsGetDuckDBsAnswerOrAWarning(t *testing.T) {
 }
 
 func compareAnswers(t *testing.T, url string, questions []drawnQuestion, answers []string) {
-	var plain, wrong, warnedInVain int
+	var plain, refused int
 	for i, q := range questions {
 		out := harness.Edri(t, url, nil, q.args...)
 		got := out.Stdout
@@ -60,20 +60,18 @@ func compareAnswers(t *testing.T, url string, questions []drawnQuestion, answers
 			_, got, _ = strings.Cut(got, "\n") // the header
 		}
 		right := slices.EqualFunc(cellsOf(got), cellsOf(answers[i]), sameCell)
-		warned := strings.Contains(out.Stderr, "warning:")
+		isRefusal := out.Code != 0 && out.Stdout == "" && strings.Contains(out.Stderr, "unchecked")
 		switch {
-		case out.Code != 0, !right && !warned, q.plain && warned:
+		case isRefusal && !q.plain:
+			refused++
+		case out.Code != 0, !right, q.plain && strings.Contains(out.Stderr, "warning:"):
 			t.Errorf("edri %q (plain: %t)\ngot %q %s\nDuckDB gives %q for %s", q.args, q.plain, got, out.Stderr, answers[i], q.duck)
 		case q.plain:
 			plain++
-		case !right:
-			wrong++
-		case warned:
-			warnedInVain++
 		}
 	}
-	t.Logf("%d questions: %d plain, %d wrong with a warning, %d right with a warning", len(questions), plain, wrong, warnedInVain)
-	if plain == 0 || wrong == 0 {
+	t.Logf("%d questions: %d plain, %d refused", len(questions), plain, refused)
+	if plain == 0 || refused == 0 {
 		t.Error("want both plain questions and traps")
 	}
 }

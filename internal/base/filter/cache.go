@@ -131,3 +131,6 @@ func (f *found) candidates(want value) []value {
 	}
 	return neighbors(f.values, want)
 }
+
+// HasDoubts reports whether the last call of Where.Matches has misread a value.
+func (c *Cache) HasDoubts() bool { return len(c.doubts) > 0 }

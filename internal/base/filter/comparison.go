@@ -12,22 +12,22 @@ import (
 type doubt uint8
 
 const (
-	noDoubt           doubt = iota
-	otherType               // the two values have no common type
-	numbersAsText           // two strings are numbers, and their bytes have another order
-	onlyOneTime             // one of two strings is a time, so their bytes decide
-	sameTime                // two unequal strings are the same time
-	needsConversion         // the filter is strict
-	sameNumber              // two unequal strings are the same decimal
-	withinPeriod            // a time lies within the year, month or day that the condition names
-	otherLayout             // a time is matched with a string in another format
-	groupsAsText            // versions, times of day or local dates are ordered by their bytes
-	nullExists              // a test for a missing or empty value has met null
-	missingIsNotNull        // a test for null has met a missing field
-	someElementsEqual       // != has met an array with equal and unequal elements
-	separateElements        // the parts of an And may have matched different elements
-	noWildcard              // the value would match if * were a wildcard
-	otherDay                // the result depends on whether a time's day is that of its own offset, or that of UTC
+	noDoubt         doubt = iota
+	otherType             // the two values have no common type
+	numbersAsText         // two strings are numbers, and their bytes have another order
+	onlyOneTime           // one of two strings is a time, so their bytes decide
+	sameTime              // two unequal strings are the same time
+	needsConversion       // the filter is strict
+	sameNumber            // two unequal strings are the same decimal
+	withinPeriod          // a time lies within the year, month or day that the condition names
+	otherLayout           // a time is matched with a string in another format
+	groupsAsText          // versions, times of day or local dates are ordered by their bytes
+	_                     // retired
+	otherSpelling         // an event lacks a path, and has a similar one
+	_                     // retired
+	_                     // retired
+	noWildcard            // the value would match if * were a wildcard
+	otherDay              // the result depends on whether a time's day is that of its own offset, or that of UTC
 	doubtKinds
 )
 
@@ -58,10 +58,10 @@ func (c *condition) compareValues(have *found, e evaluation, cache *Cache) (bool
 		return c.orderAny(cache.operandsOf(have), e)
 	case c.holdsAsWritten(have, cache):
 		return true, noDoubt
-	case have.kinds&^c.kinds&^kindNull.set() != 0 && c.kinds != kindNull.set():
+	case c.kinds != kindNull.set() && slices.ContainsFunc(have.values[:min(len(have.values), few)], c.isMistaken):
 		return false, otherType
 	case len(c.meanings) > 0 && (have.kinds | c.kinds).has(kindText):
-		return false, c.otherSpelling(cache.operandsOf(have))
+		return false, c.sameMeaning(cache.operandsOf(have))
 	}
 	return false, noDoubt
 }
@@ -77,8 +77,8 @@ func (c *condition) holdsAsWritten(have *found, cache *Cache) bool {
 	return slices.ContainsFunc(c.values, func(want value) bool { return c.op.holdsForAny(have.candidates(want), want) })
 }
 
-// otherSpelling returns a doubt if an unequal operand means the same as a value of the condition.
-func (c *condition) otherSpelling(list []operand) doubt {
+// sameMeaning returns a doubt if an unequal operand means the same as a value of the condition.
+func (c *condition) sameMeaning(list []operand) doubt {
 	for _, have := range list {
 		i, found := slices.BinarySearchFunc(c.meanings, have, compareMeanings)
 		switch {
@@ -118,8 +118,9 @@ func (c *condition) order(have, want *operand, strict bool) (bool, doubt) {
 	asWritten := sameType && c.op.Accepts(compare(have.value, want.value))
 	if have.meant.kind != want.meant.kind {
 		switch {
-		case !sameType && have.kind != kindNull:
+		case !sameType && c.isMistaken(have.value):
 			return false, otherType
+		case !asWritten && !bytes.ContainsAny(have.text, digits): // a word such as "n/a" is rightly left out
 		case sameType && (want.meant.kind == kindTime || have.meant.kind == kindTime && !sortsAmongTimes(want.text)):
 			return asWritten, onlyOneTime
 		}

@@ -2,7 +2,7 @@
 //
 //	or        = and { "or" and }
 //	and       = part { "and" part }
-//	part      = "not" part | "(" or ")" | "exists" field | field compare value |
+//	part      = "not" part | [ "unchecked" ] "(" or ")" | "exists" field | field compare value |
 //	            field "in" "(" value { "," value } ")" | field ( "prefix" | "contains" ) text
 //	field     = name { "." name | "[" ( index | text | "*" ) "]" }
 //	compare   = "=" | "!=" | "<" | "<=" | ">" | ">="
@@ -30,7 +30,9 @@
 // Subscriptions store their filters as text. So a filter that was valid must stay valid, with the same meaning.
 // Where.Strict gives the meaning of the filters that were stored before conversions.
 //
-// Findings count the events in which a Where met doubtful values, and Where.Warnings puts them into words.
+// Findings count the events whose values a Where has misread. Where.Refusal turns them into an error, and
+// Where.Warnings into words for a reader that must not stop. Only a Where has unchecked(…), which keeps the results
+// of its comparisons, and gives no findings.
 //
 // A Where and a Path never change, and goroutines may share them. A Cache belongs to one goroutine.
 package filter

@@ -89,6 +89,22 @@ func (f *Findings) Note(w *Where, h *event.Header, p event.Position, cache *Cach
 	}
 }
 
+// NoteSpellings follows Note. It looks for other spellings of the unseen paths, in the first events and then in a sample.
+func (f *Findings) NoteSpellings(w *Where, h *event.Header, p event.Position) {
+	if !IsSampled(f.events) {
+		return
+	}
+	for rest := f.unseen; rest != 0; rest &= rest - 1 {
+		i := bits.TrailingZeros64(rest)
+		isKnown := slices.ContainsFunc(f.usedCounts(), func(c doubtCount) bool { return c.field == i && c.doubt == otherSpelling })
+		if !isKnown && w.otherSpellingOf(i, h) != nil {
+			if c := f.countOf(i, otherSpelling); c != nil {
+				c.example = p
+			}
+		}
+	}
+}
+
 // mayBeIn spares most passes over data that lacks a path.
 func (f *field) mayBeIn(h *event.Header) bool {
 	return f.kind != fieldData || bytes.Contains(h.Data, f.trace) || bytes.IndexByte(h.Data, '\\') >= 0

@@ -14,10 +14,16 @@ import (
 // searchData searches events without a time, whose stamp is testNow.
 func searchData(t *testing.T, w *Where, data ...string) (hits int, warnings string) {
 	t.Helper()
-	at := func(p event.Position) ([]byte, string, int64) {
+	hits, f, at := findIn(t, w, data)
+	return hits, strings.Join(w.Warnings(&f, true, at), "\n")
+}
+
+func findIn(t *testing.T, w *Where, data []string) (hits int, f Findings, at Examples) {
+	t.Helper()
+	at = func(p event.Position) ([]byte, string, int64) {
 		return event.AppendEvent(nil, &event.Event{ID: "7", Source: "/shop", Type: "t", Data: []byte(data[p-1])}), "s", testNow.UnixNano()
 	}
-	f := w.NewFindings()
+	f = w.NewFindings()
 	for i := range data {
 		var cache Cache
 		encoded, stream, stamp := at(event.Position(i + 1))
@@ -29,11 +35,70 @@ func searchData(t *testing.T, w *Where, data ...string) (hits int, warnings stri
 			hits++
 		}
 		f.Note(w, h, event.Position(i+1), &cache)
+		f.NoteSpellings(w, h, event.Position(i+1))
 	}
 	if parsed, _ := w.ParseFindings(f.Append(nil)); parsed != f {
 		t.Errorf("parsed %+v, want %+v", parsed, f)
 	}
-	return hits, strings.Join(w.Warnings(&f, true, at), "\n")
+	return hits, f, at
+}
+
+func TestARefusalGivesAConditionThatIsRight(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		where, data, corrected string
+		hits                   int
+	}{
+		{`data = 159`, `"159"|"160"|159`, `data in (159, "159")`, 2},
+		{`data != 159`, `"159"|"160"`, `not (data in (159, "159"))`, 1},
+		{`data in (7, 8)`, `"7"|8`, `(data in (7, "7") or data in (8, "8"))`, 2},
+		{`data = 1250`, `"1250.00"|"7.00"`, `(data >= 1250 and data <= 1250)`, 1},
+		{`data > "100"`, `"70"|"170"`, `data > 100`, 1},
+		{`data = true`, `"true"`, `data = "true"`, 1},
+		{`data contains "bug"`, `["bug"]`, `data[*] = "bug"`, 1},
+		{`data = "2020-01-05 12:00"`, `"2020-01-05T12:00:00Z"`, `(data >= "2020-01-05 12:00" and data <= "2020-01-05 12:00")`, 1},
+		{`data <= "2016-12"`, `"2016-12-05"|"2017-01-01"`, `data < "2017-01-01"`, 1},
+		{`data = "2016-10-05"`, `"2016-10-05T10:00Z"`, `(data >= "2016-10-05" and data < "2016-10-06")`, 1},
+		{`data >= "2026-03-01"`, `"2026-03-01T00:30:00+01:00"`, `data >= "2026-03-01 00:00+01:00"`, 1},
+		{`data = "a*"`, `"ab"`, `data prefix "a"`, 1},
+		{`data.user_id = 7`, `{}|{"userId":7}`, `data.userId`, 1},
+		{`data.totl = 7`, `{"total":7}`, `data.total`, 1},
+		{`data.timing.ms = 7`, `{"timing.ms":7}`, `data["timing.ms"]`, 1},
+		{`data.items.sku = 7`, `{"items":[{"sku":7}]}`, `data.items[*].sku`, 1},
+	} {
+		data := strings.Split(c.data, "|")
+		try := func(where string) (int, error) {
+			w := mustParse(t, where)
+			hits, f, at := findIn(t, w, data)
+			return hits, w.Refusal(&f, true, at)
+		}
+		asWritten, err := try(c.where)
+		if event.CodeOf(err) != event.CodeInvalid || !strings.Contains(err.Error(), " "+c.corrected) {
+			t.Errorf("%s: got %v, want a refusal with %s", c.where, err, c.corrected)
+		}
+		if hits, err := try("unchecked(" + c.where + ")"); err != nil || hits != asWritten {
+			t.Errorf("unchecked %s: got %d hits and %v, want %d", c.where, hits, err, asWritten)
+		}
+		if !strings.Contains(c.corrected, " ") {
+			c.corrected += " = 7"
+		}
+		if hits, err := try(c.corrected); err != nil || hits != c.hits {
+			t.Errorf("%s: got %d hits and %v, want %d", c.corrected, hits, err, c.hits)
+		}
+	}
+}
+
+func TestAnAbsentPathWithoutAnotherSpellingIsNotRefused(t *testing.T) {
+	t.Parallel()
+	for where, data := range map[string]string{
+		`data.coupon = 1`: `{"total":1}`, `data.line2 = 1`: `{"line1":1}`, `data.a[3] = 1`: `{"a":[1]}`, `data.tags[*] = 1`: `{"tags":[]}`,
+		`data.user_id = 1 or data.userId = 1`: `{"userId":1}`, `data.item = 1`: `{"items":1}|{"item":2}`,
+	} {
+		w := mustParse(t, where)
+		if _, f, at := findIn(t, w, strings.Split(data, "|")); w.Refusal(&f, true, at) != nil {
+			t.Errorf("%s: %v", where, w.Refusal(&f, true, at))
+		}
+	}
 }
 
 func TestConversionsAndWarnings(t *testing.T) {
@@ -52,6 +117,7 @@ func TestConversionsAndWarnings(t *testing.T) {
 		{`data > "1d"`, `"2026-03-01T00:00:00.001Z"|"2026-03-01"`, 1, 2, ``},
 		{`data >= "2026-03"`, `"2026-03-01"|"2026-02-01"`, 1, 1, ``},
 		{`data > "0"`, `"a"|"5"`, 2, 2, ``},
+		{`data > 1`, `"n/a"|""|2`, 1, 1, ``},
 		{`data = true`, `false|null`, 0, 0, ``},
 		{`data != null`, `1|{}`, 2, 2, ``},
 		{`data = 7 or data = "7"`, `8|"8"|"7"`, 1, 1, ``},
@@ -60,13 +126,13 @@ func TestConversionsAndWarnings(t *testing.T) {
 		{`data.a = 1 or data.b = 1`, `{}|{"a":1,"\u0062":2}`, 1, 1, ``},
 		{`data.userid = 7`, `{"userId":7}|{}`, 0, 0, `no event has data.userid (2 events searched)`},
 		{`ext.tenant != "a"`, `1`, 1, 1, `no event has ext.tenant`},
-		{`data > 1 and data < 9`, `"NaN"|"2,5"|3`, 1, 1, `could not be compared in 2 events, such as "2,5" at position 2`},
+		{`data > 1 and data < 9`, `"NaN"|"2,5"|3`, 1, 1, `could not be compared in 1 event, such as "2,5" at position 2`},
 		{`data in (7, "8")`, `7|"7"|8|9`, 1, 1, `in 2 events, such as 8`},
 		{`data != 7 and data != "7"`, `7|"7"|8`, 1, 1, ``},
 		{`data = 501`, `"00501"`, 0, 0, `such as "00501"`},
-		{`data[*] > 5`, `["1","x"]`, 0, 0, `such as "x"`},
-		{`data contains "bug"`, "[\"bug\"]|[\n1]", 0, 0, `2 events, such as [ 1] at position 2; for the elements of an array, write data[*]`},
-		{`data > "100"`, `"70"`, 1, 1, `leave out the quotation marks`},
+		{`data[*] > 5`, `["1","x1"]`, 0, 0, `such as "x1"`},
+		{`data contains "bug"`, "[\"bug\"]|[\n1]", 0, 0, `2 events, such as [ 1] at position 2; write data[*] = "bug"`},
+		{`data > "100"`, `"70"`, 1, 1, `write data > 100`},
 		{`data > "2020-01-05"`, `"31/12/2019"|"2021-02-30"`, 2, 2, `as a string in 2 events`},
 		{`data > "yesterday"`, `"2020-01-05"`, 0, 0, `only one side is a time`},
 		{`data = "2020-01-05 12:00"`, `"2020-01-05T12:00:00Z"`, 0, 0, `the same time`},
@@ -98,16 +164,16 @@ func TestConversionsAndWarnings(t *testing.T) {
 		{`data >= "09:00"`, `"10:30"|"08:00:00"`, 1, 1, ``},
 		{`data >= "v10.0.0"`, `"v9.1.0"|"v11.0.0"`, 2, 2, `as a string in 1 event`},
 		{`data > "03/01/2016"`, `"12/01/2015"`, 1, 1, `alphabetical`},
-		{`not exists data.a`, `{"a":null}|{}`, 1, 1, `is null in 1 event`},
-		{`data.a = ""`, `{"a":null}`, 0, 0, `is null`},
-		{`data.a != null`, `{"a":null}|{}`, 1, 1, `is missing in 1 event`},
+		{`not exists data.a`, `{"a":null}|{}`, 1, 1, ``},
+		{`data.a = ""`, `{"a":null}`, 0, 0, ``},
+		{`data.a != null`, `{"a":null}|{}`, 1, 1, ``},
 		{`exists data.a and data.a != null`, `{"a":null}|{}|{"a":1}`, 1, 1, ``},
 		{`not exists data.a or data.a = null`, `{"a":null}|{}|{"a":1}`, 2, 2, ``},
-		{`data[*] != "a"`, `["a","b"]|["a","a"]|["b"]`, 1, 1, `unequal elements in 1 event`},
+		{`data[*] != "a"`, `["a","b"]|["a","a"]|["b"]`, 1, 1, ``},
 		{`not data[*] = "a"`, `["a","b"]`, 0, 0, ``},
 		{`data[*] < "a" or data[*] > "a"`, `["a","b"]|["a"]`, 1, 1, ``},
-		{`data[*] > 3 and data[*] < 6`, `[1,9]|[4]|[1,2]`, 2, 2, `several elements in 1 event`},
-		{`data[*].a = 1 and exists id and data[*].b = 1`, `[{"a":1,"b":2},{"a":2,"b":1}]`, 1, 1, `several elements`},
+		{`data[*] > 3 and data[*] < 6`, `[1,9]|[4]|[1,2]`, 2, 2, ``},
+		{`data[*].a = 1 and exists id and data[*].b = 1`, `[{"a":1,"b":2},{"a":2,"b":1}]`, 1, 1, ``},
 		{`data[*] = 1 and data[*] = 9`, `[1,9]`, 1, 1, ``},
 		{`type = "order.*"`, `1`, 0, 0, `not a wildcard`},
 	} {
@@ -211,7 +277,7 @@ func TestANodeOfTheReleaseAcceptsTheFindingOfAnotherDay(t *testing.T) {
 	}
 }
 
-func TestADateThatMissesTheRestOfItsDayWarns(t *testing.T) {
+func TestADateThatMissesTheRestOfItsDayIsADoubt(t *testing.T) {
 	t.Parallel()
 	h := headerOf(t, event.Event{Time: time.Date(2014, 9, 2, 15, 0, 0, 0, time.UTC)})
 	for where, want := range map[string]int{

@@ -13,6 +13,9 @@ import (
 // request, because older nodes, which are always strict, would refuse that.
 const StrictHeader = "Edri-Strict-Where"
 
+// LenientHeader says with "true" that a read gets warnings in place of Where.Refusal.
+const LenientHeader = "Edri-Lenient-Where"
+
 const (
 	flagRough = 1 << iota
 	flagToldUnseen

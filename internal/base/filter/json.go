@@ -2,6 +2,7 @@ package filter
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -227,4 +228,41 @@ func Unquote(quoted []byte) []byte {
 		b = b[size:]
 	}
 	return text
+}
+
+// WithPlainStrings returns valid JSON with only the escapes that JSON requires, each in its shortest form.
+func WithPlainStrings(data []byte) []byte {
+	if bytes.IndexByte(data, '\\') < 0 {
+		return data
+	}
+	plain := make([]byte, 0, len(data))
+	for {
+		start := bytes.IndexByte(data, '"')
+		if start < 0 {
+			return append(plain, data...)
+		}
+		end := skipString(data, start)
+		if end == malformed {
+			return append(plain, data...)
+		}
+		plain, _ = jsontext.AppendQuote(append(plain, data[:start]...), Unquote(data[start:end])) // invalid UTF-8 becomes U+FFFD
+		data = data[end:]
+	}
+}
+
+// Depth returns how many levels deep the arrays and objects of valid JSON are nested.
+func Depth(data []byte) (deepest int) {
+	depth := 0
+	for i := 0; i < len(data); i++ {
+		switch data[i] {
+		case '"':
+			i = max(i, skipString(data, i)-1)
+		case '[', '{':
+			depth++
+			deepest = max(deepest, depth)
+		case ']', '}':
+			depth--
+		}
+	}
+	return deepest
 }

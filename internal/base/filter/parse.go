@@ -56,6 +56,11 @@ type Builder[C any] interface {
 	Join(op Op, parts ...C) C
 }
 
+// overruler is a Builder whose language has unchecked(…).
+type overruler[C any] interface {
+	Unchecked(C) C
+}
+
 // Parse reads a filter, and returns the zero C for an empty one. An error is an *event.Error that
 // begins with the name of the setting, and names the column.
 func Parse[C any](setting, text string, builder Builder[C]) (none C, _ error) {
@@ -152,15 +157,18 @@ func (p *parser[C]) part(depth int) (c C) {
 		c = p.or(depth + 1)
 		p.expect(")")
 	case p.token.Kind == Word:
-		c = p.comparison()
+		c = p.comparison(depth)
 	default:
 		p.unexpected("a field, not or (")
 	}
 	return c
 }
 
-func (p *parser[C]) comparison() C {
+func (p *parser[C]) comparison(depth int) C {
 	field := p.next()
+	if builder, ok := p.builder.(overruler[C]); ok && field.Text == "unchecked" && p.token.is(mark, "(") {
+		return builder.Unchecked(p.part(depth))
+	}
 	op, ok := comparisons[p.token.Text]
 	if !ok && field.Text == "exists" { // before an operator, exists is the name of a run's attribute
 		if p.token.Kind != Word {

@@ -9,84 +9,32 @@ import (
 
 // This file finds valid comparisons that people often misread. It produces doubts, and never changes a result.
 
-// pitfalls says which checks a condition needs. The parser sets it, so that other conditions stay fast.
-type pitfalls struct {
-	null     bool // the condition tests for an empty value, and the filter does not tell null from missing
-	unequal  bool // the operator is !=
-	spelling bool // a value may be a part of a time, a version or a wildcard
-	// sameArray has the parts of an And that search one array.
-	sameArray []*condition
+func mayBeMisspelt(v value) bool {
+	return v.kind == kindText && (startsWithDigit(withoutV(v.text)) || bytes.HasSuffix(v.text, []byte("*")))
 }
 
-// markPitfalls needs all comparisons of a filter.
-func markPitfalls(comparisons []*condition) {
-	testsExists, testsNull := map[string]bool{}, map[string]bool{}
-	for _, c := range comparisons {
-		testsExists[c.field.key] = testsExists[c.field.key] || c.op == Exists
-		testsNull[c.field.key] = testsNull[c.field.key] || c.kinds.has(kindNull)
+// isMistaken reports whether a value of another type is probably among those that the condition asks about. A word
+// such as "n/a" is no number, so the documented result is right for it.
+func (c *condition) isMistaken(have value) bool {
+	switch {
+	case have.kind == kindNull, c.kinds.has(have.kind):
+		return false
+	case have.kind == kindText && c.kinds.has(kindNumber):
+		return bytes.ContainsAny(have.text, digits)
+	case have.kind == kindNumber && c.kinds == kindText.set():
+		return c.op.orders() || slices.ContainsFunc(c.values[:min(len(c.values), few)], func(want value) bool { return isDecimal(want.text) })
 	}
-	for _, c := range comparisons {
-		switch {
-		case c.kinds.has(kindNull):
-			c.pitfalls.null = !testsExists[c.field.key] && c.field.arrayKey() == ""
-		case c.op == Exists, c.op == Equal && slices.ContainsFunc(c.values, isEmptyText):
-			c.pitfalls.null = !testsNull[c.field.key]
-		}
-		c.pitfalls.spelling = c.op != Contains && slices.ContainsFunc(c.values, func(v value) bool {
-			return v.kind == kindText && (startsWithDigit(withoutV(v.text)) || bytes.HasSuffix(v.text, []byte("*")))
-		})
-	}
+	return have.kind != kindText || len(have.text) > 0
 }
-
-func isEmptyText(v value) bool { return v.kind == kindText && len(v.text) == 0 }
 
 func startsWithDigit(b []byte) bool { return byteAt(b, 0)-'0' <= 9 }
 
 func withoutV(version []byte) []byte { return bytes.TrimPrefix(version, []byte("v")) }
 
-// arrayKey returns the key of a path up to its first [*], or "" if the path has no [*].
-func (f *field) arrayKey() string {
-	i := slices.IndexFunc(f.steps, func(s step) bool { return s.kind == toAllElements })
-	if i < 0 {
-		return ""
-	}
-	return keyOf(f.steps[:i])
-}
-
-// onSameArray returns the parts of an And whose author may mean one element of an array. The author of
-// tags[*] = "a" and tags[*] = "b" clearly means two elements.
-func onSameArray(parts []*condition) (list []*condition) {
-	first := map[string]*condition{}
-	for _, c := range parts {
-		if c == nil { // the parser has failed
-			return nil
-		}
-		key := c.field.arrayKey()
-		switch other := first[key]; {
-		case key == "" || c.op == Exists:
-		case other == nil:
-			first[key] = c
-		case other.field.key != c.field.key || other.op.orders() || c.op.orders():
-			list = append(list, other, c)
-		}
-	}
-	return list
-}
-
 // compareField is compareValues with the doubts of this file.
 func (c *condition) compareField(have *found, e evaluation, cache *Cache) (bool, doubt) {
 	holds, d := c.compareValues(have, e, cache)
-	switch {
-	case d != noDoubt:
-	case c.pitfalls.null && c.kinds.has(kindNull) && len(have.values) == 0:
-		d = missingIsNotNull
-	case c.pitfalls.null && !c.kinds.has(kindNull) && have.kinds == kindNull.set():
-		d = nullExists
-	case c.pitfalls.unequal && holds && len(have.values) > 1:
-		if slices.ContainsFunc(have.values, func(v value) bool { return compare(v, c.values[0]) != 0 }) {
-			d = someElementsEqual
-		}
-	case c.pitfalls.spelling && have.kinds.has(kindText) && (!holds || c.op.orders()):
+	if d == noDoubt && c.checksSpelling && have.kinds.has(kindText) && (!holds || c.op.orders()) {
 		for _, o := range cache.operandsOf(have) {
 			for _, want := range c.values[:min(len(c.values), few)] {
 				if d == noDoubt && o.kind == kindText && want.kind == kindText {
@@ -129,7 +77,7 @@ func (c *condition) timeDoubt(have *operand, want []byte) doubt {
 		if isDate && c.missesRestOfDay(at, bound.clock) {
 			return withinPeriod
 		}
-		if !bound.hasOffset && c.dependsOnOwnDay(have.text, at, bound.clock, isDate) {
+		if !bound.hasOffset && bound.clock.Equal(bound.clock.Truncate(24*time.Hour)) && c.dependsOnOwnDay(have.text, at, bound.clock, isDate) {
 			return otherDay
 		}
 	case c.op == Equal && !sortsAmongTimes(want):

@@ -17,26 +17,20 @@ const maxShown = 60
 // is deleted, or if the receiver of the warning may not read it.
 type Examples func(event.Position) (encoded []byte, stream string, stamp int64)
 
-const emptyAdvice = "write (exists FIELD and FIELD != null) for a value, or (not exists FIELD or FIELD = null) for no value"
-
 // doubtTexts say what has happened to a field, and what to do about it.
 var doubtTexts = [doubtKinds]struct{ what, advice string }{
-	otherType:       {"could not be compared", `the condition has a value of another type, and "7" is not equal to 7`},
+	otherType:       {"could not be compared", `the condition has a value of another type, and only a plain string such as "1250.00" counts as a number; 'edri sql' can repair values with replace`},
 	numbersAsText:   {"was compared as a string", `"9" is greater than "10"; to compare numbers in the data, leave out the quotation marks`},
-	onlyOneTime:     {"was compared as a string", `only one side is a time such as "2026-12-18 10:00"`},
+	onlyOneTime:     {"was compared as a string", `only one side is a time such as "2026-12-18 10:00"; write the bound in that form, and leave words out with FIELD != "n/a"`},
 	sameTime:        {"is the same time in another spelling", "= compares strings; to compare times, use >= and <="},
 	sameNumber:      {"is the same number in another spelling", "= compares strings; to compare numbers, use >= and <= without quotation marks"},
 	needsConversion: {"could not be compared", "this filter keeps its meaning from before feature level 6; to get the new meaning, change a subscription's where, such as by parentheses, or export to an empty destination"},
 
-	withinPeriod:      {"is later than the start of the given day, month or year", `a date means only its first moment; for a whole period, write a range such as FIELD >= "2026-03-01" and FIELD < "2026-04-01"`},
-	otherLayout:       {"is a time in another format than the condition's string", `write a range with >= and <, and times such as "2026-12-18 10:00"`},
-	groupsAsText:      {"was compared as a string", `alphabetical order is wrong for versions, for dates that end with the year, and for "9:00" instead of "09:00"`},
-	nullExists:        {"is null", `a null field exists, and is not equal to ""; ` + emptyAdvice},
-	missingIsNotNull:  {"is missing", "a missing field is not equal to null; " + emptyAdvice},
-	someElementsEqual: {"has both equal and unequal elements", "!= means that no element is equal; if you mean that, write not FIELD = VALUE; to find any unequal element, write FIELD < VALUE or FIELD > VALUE"},
-	separateElements:  {"has several elements", "each comparison with [*] may match a different element; to test one element for several conditions, use json_each in 'edri sql'"},
-	noWildcard:        {"starts with the text before the *", "* is not a wildcard; use the operator prefix, without the *"},
-	otherDay:          {"is on another day in UTC than at its own offset", `a time without an offset is in UTC; write your offset, as in "2026-03-01 00:00+01:00", or Z for UTC`},
+	withinPeriod: {"is later than the start of the given day, month or year", `a date means only its first moment; for a whole period, write a range such as FIELD >= "2026-03-01" and FIELD < "2026-04-01"`},
+	otherLayout:  {"is a time in another format than the condition's string", `write a range with >= and <, and times such as "2026-12-18 10:00"`},
+	groupsAsText: {"was compared as a string", `alphabetical order is wrong for versions, for dates that end with the year, and for "9:00" instead of "09:00"; list the values with in, or use prefix`},
+	noWildcard:   {"starts with the text before the *", "* is not a wildcard; use the operator prefix, without the *"},
+	otherDay:     {"is on another day in UTC than at its own offset", `a time without an offset is in UTC; write your offset, as in "2026-03-01 00:00+01:00", or Z for UTC`},
 }
 
 // Warnings returns one line for each finding. withPaths includes the paths that no event had, which says
@@ -52,9 +46,47 @@ func (w *Where) Warnings(f *Findings, withPaths bool, examples Examples) (list [
 		}
 	}
 	for _, c := range f.usedCounts() {
-		list = append(list, w.warningOf(c, f.rough, examples))
+		if doubtTexts[c.doubt].what != "" {
+			list = append(list, w.warningOf(c, f.rough, examples))
+		}
 	}
 	return list
+}
+
+// Refusal returns an *event.Error if the findings show that the filter misreads values. withPaths is as in Warnings.
+// A strict filter is never refused, since it was stored before these checks.
+func (w *Where) Refusal(f *Findings, withPaths bool, examples Examples) error {
+	if w == nil || w.strict {
+		return nil
+	}
+	for _, c := range f.usedCounts() {
+		reason := ""
+		switch {
+		case doubtTexts[c.doubt].what != "":
+			reason = w.warningOf(c, true, examples)
+		case c.doubt == otherSpelling && withPaths && f.unseen&(1<<c.field) != 0:
+			reason = w.misspellingOf(c, examples)
+		}
+		if reason != "" {
+			return event.Errorf(event.CodeInvalid, "%s; if you mean the condition as it is, put it into unchecked(...)", reason)
+		}
+	}
+	return nil
+}
+
+// misspellingOf returns "" if the example is not to be had.
+func (w *Where) misspellingOf(c doubtCount, examples Examples) string {
+	encoded, _, _ := examples(c.example)
+	h, err := event.ScanHeader(encoded)
+	if err != nil {
+		return ""
+	}
+	other := w.otherSpellingOf(c.field, &h)
+	if other == nil {
+		return ""
+	}
+	return fmt.Sprintf("where: no event has %s, but the event at position %d has a similar path; write %s",
+		shown(w.fields[c.field].name), c.example, shown(other.String()))
 }
 
 func (w *Where) warningOf(c doubtCount, rough bool, examples Examples) string {
@@ -64,32 +96,32 @@ func (w *Where) warningOf(c doubtCount, rough bool, examples Examples) string {
 		count = "at least " + count
 	}
 	place := "at position " + c.example.String()
-	example := shown(w.exampleOf(c, examples))
+	d, example := w.exampleOf(c, examples)
 	if example != "" {
-		place = example + " " + place
-	}
-	if strings.HasPrefix(example, "[") {
-		texts.advice = "for the elements of an array, write " + name + "[*]"
+		place = shown(example) + " " + place
+		if corrected := d.corrected(example); corrected != "" {
+			texts.advice = "write " + corrected
+		}
 	}
 	return fmt.Sprintf("where: %s %s in %s, such as %s; %s", name, texts.what, count, place, texts.advice)
 }
 
 // exampleOf evaluates a count's last event again, and returns the doubtful value; empty: it is not to be had.
-func (w *Where) exampleOf(c doubtCount, examples Examples) string {
+func (w *Where) exampleOf(c doubtCount, examples Examples) (doubtful, string) {
 	encoded, stream, stamp := examples(c.example)
 	h, err := event.ScanHeader(encoded)
 	if err != nil {
-		return ""
+		return doubtful{}, ""
 	}
 	e := evaluation{stream: stream, stamp: stamp, strict: w.strict}
 	cache := new(Cache)
 	w.root.holds(&h, e, cache)
 	for _, d := range cache.doubts {
 		if d.condition.field.index == c.field && d.doubt == c.doubt {
-			return d.valueIn(&h, e, cache)
+			return d, d.valueIn(&h, e, cache)
 		}
 	}
-	return ""
+	return doubtful{}, ""
 }
 
 func (d doubtful) valueIn(h *event.Header, e evaluation, cache *Cache) string {

@@ -12,6 +12,7 @@ type Where struct {
 	fields      []field // each once, in the order of the text
 	relative    bool
 	converts    bool
+	overrules   bool
 	strict      bool
 	needle      []byte // see Excludes
 	needleField int
@@ -22,6 +23,9 @@ func (w *Where) IsRelative() bool { return w != nil && w.relative }
 
 // Converts reports whether Strict may change the filter's results.
 func (w *Where) Converts() bool { return w != nil && w.converts }
+
+// Overrules reports whether the filter has unchecked(…).
+func (w *Where) Overrules() bool { return w != nil && w.overrules }
 
 // Strict returns the filter with its meaning from before feature level 6: a string is never a number or
 // a time, and a stamp does not replace a missing time.
@@ -68,7 +72,10 @@ type condition struct {
 	beforeStamp bool
 	age         time.Duration
 
-	pitfalls pitfalls
+	written        []Token // the values, for a corrected condition
+	unequal        bool    // the operator is !=
+	checksSpelling bool    // a value may be a part of a time, a version or a wildcard
+	unchecked      bool    // the condition has no doubts
 }
 
 // field is a part of an event.
@@ -113,7 +120,7 @@ func (c *condition) holds(h *event.Header, e evaluation, cache *Cache) (holds bo
 	} else {
 		holds, d = c.compareField(cache.lookup(&c.field, h, e.stream), e, cache)
 	}
-	if d != noDoubt {
+	if d != noDoubt && !c.unchecked {
 		cache.doubts = append(cache.doubts, doubtful{c, d})
 	}
 	return holds
@@ -132,12 +139,6 @@ func (c *condition) partsHold(h *event.Header, e evaluation, cache *Cache) bool 
 		result = deciding
 		if len(cache.doubts) == before {
 			cache.doubts = cache.doubts[:outer]
-			break
-		}
-	}
-	for _, part := range c.pitfalls.sameArray {
-		if result && len(cache.lookup(&part.field, h, e.stream).values) > 1 {
-			cache.doubts = append(cache.doubts, doubtful{part, separateElements})
 			break
 		}
 	}

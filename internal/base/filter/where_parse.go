@@ -26,23 +26,27 @@ func ParseWhere(text string, now time.Time) (*Where, error) {
 	if root == nil {
 		return nil, event.Errorf(event.CodeInvalid, "where: has only white space; leave it out to select all events")
 	}
-	markPitfalls(b.comparisons)
+	for i := range b.fields { // nobody asks whether a path in unchecked(…) is misspelt
+		isChecked := func(c *condition) bool { return c.field.index == i && !c.unchecked }
+		b.fields[i].isPath = b.fields[i].isPath && slices.ContainsFunc(b.comparisons, isChecked)
+	}
 	for _, c := range b.equals { // a = 7 or a = "7" expects both types
 		if c.kinds != kindNull.set() {
 			c.kinds = b.equalKinds[c.field.key]
 		}
 	}
-	w := &Where{root: root, fields: b.fields, relative: b.relative, converts: b.converts}
+	w := &Where{root: root, fields: b.fields, relative: b.relative, converts: b.converts, overrules: b.overrules}
 	w.needle, w.needleField = root.needle()
 	return w, nil
 }
 
 type whereBuilder struct {
-	now      time.Time
-	relative bool
-	converts bool
-	paths    []string
-	fields   []field
+	now       time.Time
+	relative  bool
+	converts  bool
+	overrules bool
+	paths     []string
+	fields    []field
 
 	comparisons []*condition
 	equals      []*condition
@@ -51,9 +55,17 @@ type whereBuilder struct {
 
 // Join implements Builder.
 func (*whereBuilder) Join(op Op, parts ...*condition) *condition {
-	c := &condition{op: op, parts: parts}
-	if op == And {
-		c.pitfalls.sameArray = onSameArray(parts)
+	return &condition{op: op, parts: parts}
+}
+
+// Unchecked implements overruler.
+func (b *whereBuilder) Unchecked(c *condition) *condition {
+	b.overrules = true
+	if c != nil { // nil: the parser has failed
+		c.unchecked = true
+		for _, part := range c.parts {
+			b.Unchecked(part)
+		}
 	}
 	return c
 }
@@ -70,8 +82,7 @@ func (b *whereBuilder) Compare(name Token, op Op, values []Token) (*condition, e
 		f.index = len(b.fields)
 		b.fields = append(b.fields, f)
 	}
-	c := &condition{op: op, field: f}
-	c.pitfalls.unequal = name.beforeUnequal
+	c := &condition{op: op, field: f, written: values, unequal: name.beforeUnequal}
 	b.comparisons = append(b.comparisons, c)
 	for _, t := range values {
 		switch {
@@ -89,6 +100,7 @@ func (b *whereBuilder) Compare(name Token, op Op, values []Token) (*condition, e
 		}
 	}
 	c.values = sortValues(c.values)
+	c.checksSpelling = op != Contains && slices.ContainsFunc(c.values, mayBeMisspelt)
 	switch {
 	case f.kind == fieldTime:
 		b.converts = b.converts || op != Exists

@@ -13,7 +13,6 @@ var (
 	DoubtfulSubscription    = Warning{Code: "doubtful-subscription"}
 	DoubtfulTime            = Warning{Code: "doubtful-time"}
 	DoubtfulWait            = Warning{Code: "doubtful-wait"}
-	DoubtfulWhere           = Warning{Code: "doubtful-where"}
 	ExportLacksFiles        = Warning{Code: "export-lacks-files"}
 	ExportMatchesNothing    = Warning{Code: "export-matches-nothing"}
 	ExportPageIndex         = Warning{Code: "export-page-index"}
@@ -24,17 +23,6 @@ var (
 	LossyValue              = Warning{Code: "lossy-value"}
 	ScheduleEnded           = Warning{Code: "schedule-ended"}
 	SnapshotSkipped         = Warning{Code: "snapshot-skipped"}
-	SQLDroppedFraction      = Warning{Code: "sql-dropped-fraction"}
-	SQLHiddenAlias          = Warning{Code: "sql-hidden-alias"}
-	SQLJSONText             = Warning{Code: "sql-json-text"}
-	SQLMixedTypes           = Warning{Code: "sql-mixed-types"}
-	SQLNullValue            = Warning{Code: "sql-null-value"}
-	SQLOtherMeaning         = Warning{Code: "sql-other-meaning"}
-	SQLRoundedNumber        = Warning{Code: "sql-rounded-number"}
-	SQLSlowJoin             = Warning{Code: "sql-slow-join"}
-	SQLStaleIndex           = Warning{Code: "sql-stale-index"}
-	SQLTimeForm             = Warning{Code: "sql-time-form"}
-	SQLTimeZone             = Warning{Code: "sql-time-zone"}
 	SQLUnknownName          = Warning{Code: "sql-unknown-name"}
 	StepDoesNotStop         = Warning{Code: "step-does-not-stop"}
 	StepResultAfterShutdown = Warning{Code: "step-result-after-shutdown"}
@@ -42,5 +30,6 @@ var (
 	SubscriptionChanged     = Warning{Code: "subscription-changed"}
 	SubscriptionHasMembers  = Warning{Code: "subscription-has-members"}
 	TargetChanged           = Warning{Code: "target-changed"}
+	UnmatchedField          = Warning{Code: "unmatched-field"}
 	UntrustedProxy          = Warning{Code: "untrusted-proxy"}
 )

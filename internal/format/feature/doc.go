@@ -246,6 +246,8 @@ const (
 	// IndexedWaits indexes a wait for an event by all its equalities, and leaves large groups of waits to the leader. It
 	// holds a run's timers until the earlier events have reached the run's waits.
 	IndexedWaits = 8
+	// UncheckedWhere lets a subscription store a where with unchecked(…).
+	UncheckedWhere = 8
 	// OrderedFires makes a schedule's fire first fire the timers that were due before its time.
 	OrderedFires = 8
 	// RestoredLimits makes the times that a schedule misses after a restore count toward its limit.

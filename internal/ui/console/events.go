@@ -185,6 +185,10 @@ func (p *eventsPage) search(v *visit, s url.Values) error {
 	if err != nil {
 		return err
 	}
+	if p.Count.refusal != nil {
+		p.Mistake = newMistake("where", where, p.Count.refusal)
+		return nil
+	}
 	p.GoOn = v.With("rounds", p.Count.Rounds+1)
 	switch cursor := v.query.Get(p.Cursor); {
 	case !lists:

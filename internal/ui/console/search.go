@@ -148,12 +148,13 @@ func (s *search) read(v *visit, older bool, span event.Position, enough func() b
 		reached, cursor, end = &s.lo, &s.olderCursor, q.From
 	}
 	q.Cursor = *cursor
+	q.LenientWhere = true // a part of the search says nothing about a path; see judgeWhere
 	r := v.openRead(q)
 	defer r.Close()
 	defer func() { s.follows = s.follows || s.hi >= s.last }()
 	stopped := false
 	r.OnWarning(func(string) {})         // a search is about the events that are left
-	r.OnWhereWarnings(func([]string) {}) // see whereWarnings
+	r.OnWhereWarnings(func([]string) {}) // see judgeWhere
 	r.OnProgress(func(looked event.Position) {
 		moved := q.From <= looked && looked <= q.To
 		*reached = looked
@@ -221,6 +222,7 @@ type searchResult struct {
 	Began         time.Time // zero: a moment ago
 	Missing       string
 	Warnings      []string // about the where
+	refusal       error    // the where misreads values, so the page shows no result
 }
 
 func (s *search) result(v *visit, rounds uint64) searchResult {
@@ -233,26 +235,28 @@ func (s *search) result(v *visit, rounds uint64) searchResult {
 		r.Next = s.rows[pageSize].Position
 	}
 	if s.tally != nil {
-		r.Warnings = s.whereWarnings(v)
+		r.Warnings, r.refusal = s.judgeWhere(v)
 		r.Hits = s.tally.all.hits
 		r.Chart = newHitsChart(v, s.tally, s.query)
 	}
 	return r
 }
 
-// whereWarnings adds up the findings of both directions. It reads the examples anew, since they may be erased.
-func (s *search) whereWarnings(v *visit) []string {
+// judgeWhere adds up the findings of both directions. It reads the examples anew, since they may be erased.
+func (s *search) judgeWhere(v *visit) (warnings []string, refusal error) {
 	where, _ := filter.ParseWhere(s.query.Where, s.began) // the page has checked it
 	all := where.NewFindings()
 	for _, cursor := range []string{s.olderCursor, s.newerCursor} {
 		findings, _ := where.FindingsAt(cursor) // the findings of a newer node may be unreadable
 		all.Add(findings)
 	}
-	return where.Warnings(&all, s.done() || s.follows && s.lo <= s.first, func(p event.Position) ([]byte, string, int64) {
+	examples := func(p event.Position) ([]byte, string, int64) {
 		e, found, _ := v.oneEvent(client.Query{From: p, To: p}) // a warning can do without its example
 		if !found {
 			return nil, "", 0
 		}
 		return event.AppendEvent(nil, &e.Event), e.Stream, e.Stamp.UnixNano()
-	})
+	}
+	sawAll := s.done() || s.follows && s.lo <= s.first
+	return where.Warnings(&all, sawAll, examples), where.Refusal(&all, sawAll, examples)
 }

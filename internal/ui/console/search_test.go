@@ -164,16 +164,22 @@ func TestAKeptSearchForgetsDeletedEvents(t *testing.T) {
 	h.expect(h.get("events?stream=order/fr"), http.StatusOK, "800 events", "Events are missing")
 }
 
-func TestADoubtfulWhereWarns(t *testing.T) {
+func TestAWhereThatMisreadsShowsNoResult(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "s", Where: "data.n > 1"}, managers.Start{Now: true}) // waits for the level
 	h.must(err)
 	h.importOrders(3)
-	path := searchPath("where", `data.country > 1 or data.typo = 1`)
-	h.expect(h.get(path), http.StatusOK, "no event has data.typo (3 events searched)", `could not be compared in 3 events, such as "de"`)
+	path := searchPath("where", `data.country = "de" or data.typo = 1`)
+	h.expect(h.get(path), http.StatusOK, "no event has data.typo (3 events searched)")
 	h.importOrders(3)
-	h.expect(h.get(path), http.StatusOK, "(6 events searched)", "could not be compared in 6 events")
+	h.expect(h.get(path), http.StatusOK, "(6 events searched)")
+	for where, want := range map[string]string{`data.Country = "de"`: "write data.country", `data.n != "1"`: `write not (data.n in (1, "1"))`} {
+		page := h.get(searchPath("where", where))
+		h.expect(page, http.StatusOK, want)
+		h.expectRows(page, countPattern, "")
+		h.expectRows(h.get(searchPath("where", "unchecked("+where+")")), "Where:", "")
+	}
 	h.expectRows(h.get(searchPath("where", `data.n > 1`)), "Where:", "")
 }

@@ -36,11 +36,20 @@ class Where(AppCase):
         with self.fails("invalid"):
             next(self.client.follow(self.name, where="total > 2"))
 
-    def test_a_doubtful_read_warns(self):
-        self.order("3.50", "n/a")
-        with self.assertLogs("edri", "WARNING") as logs:
-            self.assertEqual(totals(self.client.read(self.name, where=f'{LARGE} and time > "1d"')), ["3.50"])
-        self.assertIn('data.total could not be compared in 1 event, such as "n/a"', logs.output[0])
+    def test_a_read_that_misreads_values_is_refused(self):
+        self.order("3.50", "$4.00")
+        where = f'{LARGE} and time > "1d"'
+        for read in (self.client.read, self.client.follow):
+            with self.assertRaisesRegex(edri.Error, r'such as "\$4.00" at position .* unchecked'):
+                next(read(self.name, where=where))
+        self.assertEqual(totals(self.client.read(self.name, where=f"unchecked({where})")), ["3.50"])
+
+    def test_a_long_read_is_refused_at_a_late_event(self):
+        for _ in range(3):
+            self.order(*[3] * 400)
+        self.order("3.00")
+        with self.fails("invalid"):
+            list(self.client.read(self.name, where="data.total = 3"))
 
     def test_a_subscription_keeps_its_condition_until_it_is_named(self):
         for n, (where, want) in enumerate([(LARGE, LARGE), (None, LARGE), ("data.a = 1", "data.a = 1"), (edri.ANY, None)]):

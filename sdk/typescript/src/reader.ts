@@ -56,7 +56,7 @@ export async function* readBatches<T>(
         const headline = `read of ${stream ?? "the history"}`;
         if (mark.warning && onWarning) onWarning(mark.warning);
         else if (mark.warning) warn(transport.judge, "deleted-events", mark.warning, { headline });
-        for (const warning of mark.where_warnings ?? []) warn(transport.judge, "doubtful-where", warning, { headline });
+        for (const warning of mark.where_warnings ?? []) warn(transport.judge, "unmatched-field", warning, { headline });
         for (const event of events) {
           transport.epochs.sawStream(options.tries.epoch, event.edristream, Number(event.edrirevision));
         }

@@ -26,14 +26,17 @@ test("reads and tails select by where, and resume", async (t) => {
   await rejects(take(t.client.follow({ stream, where: "total > 2" })), { code: "invalid" });
 });
 
-test("a doubtful read warns", async (t) => {
+test("a read that misreads values is refused, and a doubtful one warns", async (t) => {
   await order(t, 1, 3);
   const warnings: unknown[] = [];
   const client = t.connect({ warn: (_, error) => warnings.push(error) });
   await take(client.read({ stream: t.name, where }));
   deepEqual(warnings.length, 0);
-  await take(client.read({ stream: t.name, where: "data.Total > 2" }));
-  match(String(warnings), /no event has data.Total \(2 events searched\)/);
+  await rejects(take(client.read({ stream: t.name, where: "data.Total > 2" })), /write data.total/);
+  await rejects(take(client.follow({ stream: t.name, where: 'data.total = "3"' })), { code: "invalid" });
+  deepEqual(await take(client.read({ stream: t.name, where: 'unchecked(data.total = "3")' })), []);
+  await take(client.read({ stream: t.name, where: "data.price > 2" }));
+  match(String(warnings), /no event has data.price \(2 events searched\)/);
   deepEqual(totals(await take(client.read({ stream: t.name, reverse: true, start: 1 }))), [3, 1]);
   await take(client.read({ stream: `${t.name}*` }));
   match(String(warnings), /ends at start.*not a wildcard/);

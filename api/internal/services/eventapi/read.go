@@ -66,7 +66,11 @@ func begin(ctx context.Context, s *backend.Service, r *connect.Request[readFrame
 	if r.Header().Get(filter.StrictHeader) == "true" {
 		begun.Search.Where = begun.Search.Where.Strict()
 	}
-	return begun, nil
+	if r.Header().Get(filter.LenientHeader) == "true" {
+		begun.Search.Refuses = false
+		return begun, nil
+	}
+	return begun, begun.CheckTail()
 }
 
 // copyEvents sends the events that the scan finds, as ReadResponses, until it is over.

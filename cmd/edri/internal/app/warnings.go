@@ -61,7 +61,7 @@ func Warned(ctx context.Context) error {
 }
 
 // WarnOfWhere is a callback for client.Reader.OnWhereWarnings.
-func (a *App) WarnOfWhere(messages []string) { a.Warn(warnings.DoubtfulWhere, messages...) }
+func (a *App) WarnOfWhere(messages []string) { a.Warn(warnings.UnmatchedField, messages...) }
 
 // WarnOperator reports a failure or the cluster's state, such as an alarm. It adds no code, and ignores --silence.
 func (a *App) WarnOperator(messages ...string) {

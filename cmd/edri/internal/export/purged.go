@@ -43,6 +43,7 @@ func (r *run) readAgain(ctx context.Context, f File, add addFunc) error {
 	q.Epoch = r.epoch
 	q.Consistency = client.Linearizable
 	q.StrictWhere = r.state.Version != convertingVersion
+	q.LenientWhere = true
 	reader := r.client.OpenRead(rights.Require(ctx, r.identity, q), q)
 	defer reader.Close()
 	reader.OnWarning(func(string) {}) // the caller counts the deleted events

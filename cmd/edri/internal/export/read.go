@@ -43,6 +43,7 @@ func (r *run) readToGap(ctx context.Context, to event.Position, until time.Time,
 	q.Epoch = r.epoch
 	q.Consistency = client.Linearizable
 	q.StrictWhere = r.state.Version != convertingVersion
+	q.LenientWhere = true
 	q.Cursor = r.search.cursor
 	requiring := rights.Require(ctx, r.identity, q)
 	if warning := readrights.Warning(requiring); warning != "" {

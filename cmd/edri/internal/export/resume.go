@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/base/warnings"
@@ -18,8 +19,9 @@ import (
 )
 
 // claim takes the destination, unless this run could not continue its export.
-func (r *run) claim(ctx context.Context) error {
-	if err := r.parseWhere(); err != nil {
+func (r *run) claim(ctx context.Context) (err error) {
+	r.search.where, err = filter.ParseWhere(r.Query.Where, time.Time{})
+	if err != nil {
 		return err
 	}
 	// The read finds mistakes in the filter before the destination is bound to that filter.
@@ -27,6 +29,7 @@ func (r *run) claim(ctx context.Context) error {
 	q.From = 0
 	q.To = 1
 	q.Reverse = true
+	q.LenientWhere = true
 	q.Consistency = client.Linearizable
 	probe := r.client.OpenRead(ctx, q)
 	probe.OnWhereWarnings(func([]string) {}) // one event says nothing
@@ -36,6 +39,9 @@ func (r *run) claim(ctx context.Context) error {
 		return err
 	}
 	if _, err := r.load(ctx); err != nil {
+		return err
+	}
+	if err := r.checkWhere(ctx); err != nil {
 		return err
 	}
 	return r.checkpoints.claim(ctx)

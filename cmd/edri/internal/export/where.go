@@ -1,8 +1,10 @@
 package export
 
 import (
-	"time"
+	"context"
 
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
@@ -15,14 +17,27 @@ type search struct {
 	warned   bool
 }
 
-// parseWhere checks the where. A relative time selects other events in each run. In the data it is only
-// a warning, since "1d" may be a plain string there.
-func (r *run) parseWhere() (err error) {
-	r.search.where, err = filter.ParseWhere(r.Query.Where, time.Time{})
-	if r.search.where.IsRelative() {
-		r.reporter.Warn(warnings.DoubtfulWhere, `where: an age such as "1d" is another time in each run of an export; write a time such as "2026-12-18 10:00"`)
+// checkWhere refuses the where of a new export if it misreads a stored event. A later event never stops an export.
+func (r *run) checkWhere(ctx context.Context) error {
+	if r.search.where == nil || r.state.Begun {
+		return nil
 	}
-	return err
+	if r.search.where.IsRelative() && !r.search.where.Overrules() { // "1d" may also be a plain string in the data
+		return event.Errorf(event.CodeInvalid, `where: an age such as "1d" is another time in each run of an export; `+
+			`write a time such as "2026-12-18 10:00", or put the condition into unchecked(...)`)
+	}
+	q := r.Query
+	q.Consistency = client.Linearizable
+	reader := r.client.OpenRead(ctx, q)
+	defer reader.Close()
+	reader.OnWarning(func(string) {})
+	reader.OnWhereWarnings(func([]string) {})
+	for reader.Next() {
+	}
+	if event.CodeOf(reader.Err()) == event.CodeCompacted {
+		return nil // the export itself handles gaps
+	}
+	return reader.Err()
 }
 
 // newVersion returns the version of a new export's checkpoint.
@@ -43,7 +58,7 @@ func (r *run) noteWhereWarnings(found []string) {
 
 func (r *run) warnOfWhere() {
 	for _, warning := range r.search.warnings {
-		r.reporter.Warn(warnings.DoubtfulWhere, warning)
+		r.reporter.Warn(warnings.UnmatchedField, warning)
 		r.search.warned = true
 	}
 	r.search.warnings = nil

@@ -2,15 +2,13 @@ package sqldb
 
 import (
 	"strings"
-
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // In "group by" and "having", a column wins over an alias of the same name. Fields of the data often have the names of
 // columns, such as id and type. Other databases refuse the ungrouped expression, but SQLite takes it from any row.
 
-// warnOfHiddenAliases checks each select of the statement.
-func (s *statement) warnOfHiddenAliases() {
+// checkHiddenAliases checks each select of the statement.
+func (s *statement) checkHiddenAliases() {
 	for i, t := range s.words {
 		if !t.is("select") {
 			continue
@@ -24,7 +22,7 @@ func (s *statement) warnOfHiddenAliases() {
 			// A result cannot refer to an alias, so this statement is valid only if a column has the name.
 			probe := s.script[s.words[0].at:expression[0].at] + " " + alias.text + " " + s.script[expression.end():s.words.end()]
 			if _, err := s.describe(probe); err == nil {
-				s.warn(warnings.SQLHiddenAlias, "in group by and having, %s means the table's column, and not %v; give the alias another name", alias.text, expression)
+				s.refuse("in group by and having, %s means the table's column, and not %v; give the alias another name", alias.text, expression)
 			}
 		}
 	}

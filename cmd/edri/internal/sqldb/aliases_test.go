@@ -2,7 +2,7 @@ package sqldb
 
 import "testing"
 
-func TestAnAliasThatAColumnHidesGetsAWarning(t *testing.T) {
+func TestAnAliasThatAColumnHidesIsRefused(t *testing.T) {
 	f := setup(t, Config{})
 	f.addPrices()
 	for _, doubtful := range []string{
@@ -13,7 +13,7 @@ func TestAnAliasThatAColumnHidesGetsAWarning(t *testing.T) {
 		"select sum(n) n from (select type, data->>'n' n from events) group by type having n > 40",
 		"create view v as select data->>'zip' subject from events group by subject",
 	} {
-		f.wantWarning(doubtful, "give the alias another name")
+		f.wantRefusal(doubtful, "give the alias another name")
 	}
 	for _, plain := range []string{
 		"select data->>'zip' zip, count(*) n from events group by zip having n > 0",

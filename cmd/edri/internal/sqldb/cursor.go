@@ -11,13 +11,7 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
-)
-
-// A statement gets advice after manyReads reads, or sooner if one cursor has read more than manyRereadRows.
-const (
-	manyReads      = 1000
-	manyRereadRows = 1_000_000
+	"github.com/edri-io/edri/internal/base/filter"
 )
 
 // listDone is SQLITE_DONE, with which the list of an "in" ends.
@@ -34,7 +28,6 @@ type cursor[R any] struct {
 	next      func() (R, error, bool)
 	stop      func()
 	sources   []*source // by column
-	rows      int       // of all reads
 
 	more   bool
 	row    R
@@ -68,8 +61,8 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 				chosen.conditions = append(chosen.conditions, condition{name, operator, texts})
 			}
 		case value == nil:
-			if operator[0] == '>' && c.statement.words.writes() {
-				c.statement.warn(warnings.SQLNullValue, "no row has %s %s null; the max of an empty table is null, so put it into coalesce(...)", name, operator)
+			if operator[0] == '>' && (name == "position" || name == "stamp") && c.statement.words.writes() {
+				c.statement.refuse("no row has %s %s null; the max of an empty table is null, so put it into coalesce(...)", name, operator)
 			}
 			return nil // no comparison with null holds
 		case c.table.isTime(name):
@@ -98,28 +91,18 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 
 // read fetches rows from the cluster, and adds their number to count.
 func (c *cursor[R]) read(chosen selection, count *int) iter.Seq2[R, error] {
-	c.countRead()
-	c.statement.warnOfFilterZone(chosen.filter)
+	c.statement.reads++
+	c.statement.checkFilterZone(chosen.filter)
 	return func(yield func(R, error) bool) {
 		for row, err := range c.table.read(c.statement, chosen) {
 			if err == nil {
 				*count++
-				c.rows++
 				c.table.db.rows.Add(1)
 			}
 			if !yield(row, err) {
 				return
 			}
 		}
-	}
-}
-
-func (c *cursor[R]) countRead() {
-	s := c.statement
-	s.reads++
-	if s.reads > manyReads || s.reads > 10 && c.rows > manyRereadRows {
-		s.warn(warnings.SQLSlowJoin, "this statement reads %[1]s again for each row, which is slow; read the table once, as in: "+
-			"with t as materialized (select ... from %[1]s where ...) select ... join t ...", c.table.name)
 	}
 }
 
@@ -156,10 +139,10 @@ func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
 	}
 	if c.values[n] == nil {
 		c.values[n] = c.table.db.zone.sqlValue(c.table.columns[n].value(&c.row))
-		c.sources[n].meet(c.values[n])
-		if text, ok := c.values[n].(rawText); ok && c.statement.walksJSON && c.table.columns[n].declared == jsonType {
-			c.statement.warnOfLongNumbers(text)
+		if text, ok := c.values[n].(rawText); ok && c.table.columns[n].declared == jsonType {
+			c.values[n] = rawText(filter.WithPlainStrings(text)) // so that a search does not depend on the producer's escapes
 		}
+		c.sources[n].meet(c.values[n])
 	}
 	return setResult(ctx, c.values[n])
 }

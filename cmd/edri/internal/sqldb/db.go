@@ -26,9 +26,11 @@ type Config struct {
 	Path string
 	// AllowGaps turns the error for deleted events into a warning.
 	AllowGaps bool
-	// Zone is the time zone of days and hours. Nil: UTC, with a warning if a value's own offset puts it on another day.
+	// Zone is the time zone of days and hours. Nil: UTC, but a statement fails if a value's own offset puts it on another day.
 	// A file has its times in UTC, so any other zone needs an empty Path.
 	Zone *time.Location
+	// Unchecked gives the result of SQLite also if a statement misreads values.
+	Unchecked bool
 	// FailOnWarning ends a Run with warnings.ErrWarned after the first statement that gives Warn a warning.
 	FailOnWarning bool
 	// Timeout bounds the waits for the cluster's first answer and for the file's lock. Default: a minute.
@@ -129,7 +131,8 @@ func (db *DB) Run(ctx context.Context, script string, out Output) (err error) {
 	if len(statements) == 0 {
 		return mistakeAt(script, 0, "there is no statement", "try: select * from events limit 10")
 	}
-	if err := db.repairIndexes(); err != nil {
+	reads := slices.ContainsFunc(statements, func(words tokens) bool { return !words[0].is("drop") })
+	if err := db.repairIndexes(db.cfg.Unchecked || !reads); err != nil {
 		return db.fileError(err)
 	}
 	writes := slices.ContainsFunc(statements, tokens.writes)

@@ -36,6 +36,7 @@ type fixture struct {
 	appended int
 	rows     []string
 	warnings []string
+	ended    bool // the last result
 	onRow    func()
 }
 
@@ -56,8 +57,15 @@ func (f *fixture) connect(url string, cfg Config) {
 	f.db = db
 }
 
-func (f *fixture) Begin([]Column) error { return nil }
-func (f *fixture) End() error           { return nil }
+func (f *fixture) Begin([]Column) error {
+	f.ended = false
+	return nil
+}
+
+func (f *fixture) End() error {
+	f.ended = true
+	return nil
+}
 
 func (f *fixture) Row(values []any) error {
 	f.rows = append(f.rows, strings.TrimSpace(fmt.Sprintln(values...)))
@@ -80,6 +88,7 @@ func (f *fixture) add(stream, typ, data string) event.Position {
 func (f *fixture) run(script string) error {
 	f.rows = nil
 	f.warnings = nil
+	f.ended = false
 	return f.db.Run(f.t.Context(), script, f)
 }
 
@@ -94,6 +103,20 @@ func (f *fixture) wantWarning(script, text string) {
 	f.t.Helper()
 	if err := f.run(script); err != nil || len(f.warnings) != 1 || !strings.Contains(f.warnings[0], text) {
 		f.t.Errorf("%s\ngot error %v, warnings %q\nwant the warning %q", script, err, f.warnings, text)
+	}
+}
+
+// wantRefusal wants a statement to fail before the end of its result, and to succeed if it is unchecked.
+func (f *fixture) wantRefusal(script, text string) {
+	f.t.Helper()
+	err := f.run(script)
+	if _, ok := errors.AsType[*Mistake](err); !ok || f.ended || !strings.Contains(err.Error(), text) {
+		f.t.Errorf("%s\ngot %q, error %v, warnings %q\nwant the refusal %q", script, f.rows, err, f.warnings, text)
+	}
+	f.db.cfg.Unchecked = true
+	defer func() { f.db.cfg.Unchecked = false }()
+	if err := f.run(script); err != nil {
+		f.t.Errorf("%s\nunchecked: %v", script, err)
 	}
 }
 
@@ -163,9 +186,8 @@ func TestMistakesHaveAPlaceAndAHint(t *testing.T) {
 	} {
 		f.wantMistake(c[0], c[1], c[2])
 	}
-	f.wantWarning("select data->>'total', data->>'totl', data->>'a.b' from events", "at 'a.b' or 'totl';")
+	f.wantWarning("select data->>'total', data->>'price', data->>'$.a.c' from events", "at '$.a.c' or 'price';")
 	f.wantWarning("select 1 from runs where status = 'paused'", "no run can have")
-	f.wantWarning("select 1 from generate_series(1, 1001) cross join events on position = value", "as materialized")
 }
 
 func TestTimesCompareAsTimes(t *testing.T) {
@@ -196,9 +218,8 @@ func TestNumbersAreNotRoundedInSilence(t *testing.T) {
 		f.wantMistake("select json_extract(data, "+path+") from events", path, "too many digits")
 	}
 	f.wantMistake("select sum(9223372036854775807) from events", "sum", "too large")
-	f.wantWarning("select sum(value) from json_each('[1e20, 0.1]')", "rounded")
-	f.wantWarning("select sum(data->'wei') from events", "decimal_sum")
-	f.wantWarning("select sum(stream) from events", "not a number")
+	f.wantRefusal("select sum(data->'wei') from events", "decimal_sum")
+	f.wantRefusal("select sum(stream) from events", "nullif(stream, 'a')")
 }
 
 func TestExtractionGivesTheValuesOfSQLite(t *testing.T) {
@@ -211,14 +232,14 @@ func TestExtractionGivesTheValuesOfSQLite(t *testing.T) {
 func TestAWarningCanFailAScriptAndUndoItsWrites(t *testing.T) {
 	cfg := withFile(t)
 	cfg.FailOnWarning = true
-	cfg.Silence = warnings.SQLOtherMeaning.Code
+	cfg.Silence = warnings.UnmatchedField.Code
 	f := setup(t, cfg)
 	f.add("a", "t", `{"total":"9.50"}`)
-	err := f.run("create table large as select id from events where data->>'total' > 300; select 'not reached'")
+	err := f.run("create table large as select id from events where data->>'price' > 300; select 'not reached'")
 	if !errors.Is(err, warnings.ErrWarned) || len(f.warnings) != 1 || f.rows != nil {
 		t.Errorf("got error %v, warnings %q and rows %q; want ErrWarned after one warning", err, f.warnings, f.rows)
 	}
-	f.want("select count(*), 1 < 2 < 3 from sqlite_schema", "0 1")
+	f.want("select count(*) from sqlite_schema; select count(*) from events('data.price > 1')", "0", "0")
 }
 
 func TestScriptsAreSplitAtTheirOwnSemicolons(t *testing.T) {

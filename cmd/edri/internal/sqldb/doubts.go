@@ -8,11 +8,10 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // SQLite compares and computes with values of any kind without an error: every text is greater than every number,
-// '9' is greater than '10', and a time minus a time is a number of years. This file warns of such uses.
+// '9' is greater than '10', and a time minus a time is a number of years. This file refuses such uses.
 
 // startOfTime matches a text such as 2026-03, which is a proper bound for times that are compared as texts.
 var startOfTime = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{4}(-\d[\d:](-\d[\d:].*)?)?[-.]?$`) })
@@ -27,74 +26,73 @@ func sortsAmong(times form, text string) bool {
 	return startOfTime().MatchString(text)
 }
 
-// warnOfValues runs after the statement, when the sources have their examples.
-func (s *statement) warnOfValues() {
-	s.warnOfJulianClocks() // before the other warnings call julianday on examples
-	s.warnOfJSONColumns()
-	s.warnOfPathConditions()
+// checkValues runs after the statement, when the sources have their examples.
+func (s *statement) checkValues() {
+	s.checkJSONColumns()
+	s.checkPathConditions()
 	for _, c := range s.uses.Comparisons {
 		if c.Relation == flow.Equal && c.Collation == "" {
 			s.warnOfRunColumns(c.Left, c.Right)
 			s.warnOfRunColumns(c.Right, c.Left)
 		}
-		s.warnOfAbsentTimes(c.Left, c.Right)
-		s.warnOfDayBounds(c.Left, c.Right)
-		s.warnOfDayBounds(c.Right, c.Left)
+		s.checkAbsentTimes(c.Left, c.Right)
+		s.checkDayBounds(c.Left, c.Right)
+		s.checkDayBounds(c.Right, c.Left)
 		right := s.examplesOf(c.Right)
 		for _, a := range s.examplesOf(c.Left) {
 			for _, b := range right {
-				if s.warnOfContainer(c, a, b) || s.warnOfContainer(c, b, a) || s.warnOfTimeParts(c, a, b) {
+				if s.checkContainer(c, a, b) || s.checkContainer(c, b, a) || s.checkTimeParts(c, a, b) {
 					continue
 				}
 				if a.kind == b.kind {
-					s.warnOfTextOrder(c, a, b)
-					s.warnOfMilliseconds(a, b)
-					s.warnOfMilliseconds(b, a)
+					s.checkTextOrder(c, a, b)
+					s.checkMilliseconds(a, b)
+					s.checkMilliseconds(b, a)
 				} else {
-					s.warnOfKinds(c, a, b)
-					s.warnOfKinds(c, b, a)
+					s.checkMixedKinds(c, a, b)
+					s.checkMixedKinds(c, b, a)
 				}
 			}
 		}
 	}
 	for _, call := range s.uses.Calls {
 		if isJudged(call.Name) || isPattern(call.Name) {
-			s.warnOfAbsentTimes(call.Args...)
+			s.checkAbsentTimes(call.Args...)
 		}
 		switch {
 		case slices.Contains(arithmetic, call.Name):
-			s.warnOfArithmetic(call)
+			s.checkArithmetic(call)
 		case slices.Contains(dateFunctions, call.Name):
-			s.warnOfNullDates(call)
-			s.warnOfFixedFormat(call)
-			s.warnOfJulianDays(call)
-			s.warnOfOtherDays(call)
+			s.checkNullDates(call)
+			s.checkFixedFormat(call)
+			s.checkJulianDays(call)
+			s.checkOtherDays(call)
 		case call.Name == "length":
-			s.warnOfArrayLength(call)
+			s.checkArrayLength(call)
 		case isPattern(call.Name):
-			s.warnOfTimePatterns(call)
+			s.checkTimePatterns(call)
 		}
 	}
 	for _, row := range s.uses.Rows {
 		if !slices.ContainsFunc(row, func(in flow.Input) bool { return strings.HasSuffix(s.nameOf(in), ".stamp") }) {
-			s.warnOfAbsentTimes(row)
+			s.checkAbsentTimes(row)
 		}
 	}
 }
 
-// warnOfAbsentTimes is silent if the statement itself tests for an absent time.
-func (s *statement) warnOfAbsentTimes(operands ...flow.Operand) {
+// checkAbsentTimes is silent if the statement itself tests for an absent time.
+func (s *statement) checkAbsentTimes(operands ...flow.Operand) {
 	for _, in := range slices.Concat(operands...) {
 		from := s.observed(in.Origin)
 		if from != nil && from.isEventTime && from.hadNull && !in.NotNull && !s.withViews.testsForNull("time") {
-			s.warn(warnings.SQLNullValue, "%s is null for events without a time of their own; write coalesce(time, stamp), which events has as the column %s",
+			s.refuse("%s is null for events without a time of their own; write coalesce(time, stamp), which events has as the column %s",
 				from.name, timeOrStamp)
 		}
 	}
 }
 
-// warnOfKinds judges a number or a time that meets a text of another kind.
-func (s *statement) warnOfKinds(c flow.Comparison, a, text example) {
+// checkMixedKinds judges a number or a time that meets a text of another kind.
+func (s *statement) checkMixedKinds(c flow.Comparison, a, text example) {
 	if text.kind == numberKind || text.from.constant && (text.kind == emptyKind || c.Relation >= flow.Sorted && text.kind == wordKind) {
 		return // the statement's own placeholder
 	}
@@ -105,19 +103,21 @@ func (s *statement) warnOfKinds(c flow.Comparison, a, text example) {
 		switch {
 		case searched && expectsBothKinds(a, text):
 		case !ordered && !searched && text.kind != numeralKind:
+		case text.from.constant && text.kind != numeralKind:
+			s.refuse("%v is compared with %v, and a number is less than every text; write a number, true or false without quotes", a, text)
 		case text.from.constant:
-			s.warn(warnings.SQLMixedTypes, "%v is compared with %v, and a number is less than every text; compare with a value without quotes", a, text)
+			s.refuse("%v is compared with %v, and a number is less than every text; write %s without quotes", a, text, text.text())
 		default:
-			s.warn(warnings.SQLMixedTypes, "%v is compared with %v, and a text is greater than every number; write cast(... as numeric), or unixepoch(...) for a time", text, a)
+			s.refuse("%v is compared with %v, and a text is greater than every number; write %s", text, a, s.asNumber(text))
 		}
 	case timeKind:
 		misspelt := searched && text.from.constant && countDigits(text.text()) > 0
 		if (ordered || misspelt) && !sortsAmong(a.form, text.text()) {
-			s.warn(warnings.SQLTimeForm, "%v is not a time, and is compared with %v; write times as '2026-03-01 10:00', and leave a value out with nullif(..., '')", text, a)
+			s.refuse("%v is not a time, and is compared with %v; write times as '2026-03-01 10:00', or leave the value out with %s", text, a, s.without(text))
 		}
 	case numeralKind:
 		if c.Relation == flow.Less && a.from.constant && text.kind == emptyKind {
-			s.warn(warnings.SQLMixedTypes, "%v is not a number, and is compared with %v; leave it out with nullif(..., '')", text, a)
+			s.refuse("%v is not a number, and is compared with %v; write %s", text, a, s.asNumber(text))
 		}
 	}
 }
@@ -134,8 +134,8 @@ func expectsBothKinds(number, text example) bool {
 	return from.searched[number.text()]
 }
 
-// warnOfTextOrder judges two values of one kind.
-func (s *statement) warnOfTextOrder(c flow.Comparison, a, b example) {
+// checkTextOrder judges two values of one kind.
+func (s *statement) checkTextOrder(c flow.Comparison, a, b example) {
 	asText := c.Collation == "" || c.Collation == "nocase" || c.Collation == "rtrim"
 	if c.Collation == timeOrTextCollation {
 		utc := zone{time.UTC}
@@ -144,9 +144,9 @@ func (s *statement) warnOfTextOrder(c flow.Comparison, a, b example) {
 	switch {
 	case !asText, a.isCode(), b.isCode():
 	case a.kind == numeralKind && s.db.zone.mayDiffer(c.Relation, a, b):
-		s.warn(warnings.SQLMixedTypes, "numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; write cast(... as numeric)", varying(a, b))
+		s.refuse("numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; write %s", varying(a, b), s.asNumber(varying(a, b)))
 	case a.kind == timeKind && s.db.zone.mayDiffer(c.Relation, a, b):
-		s.warn(warnings.SQLTimeForm, "%v is compared as text with a time of another form, %v; put each into datetime(..., 'subsec')", a, b)
+		s.refuse("%v is compared as text with a time of another form, %v; write datetime(%s, 'subsec') and datetime(%s, 'subsec')", a, b, s.expressionOf(a), s.expressionOf(b))
 	}
 }
 
@@ -186,52 +186,35 @@ func (z zone) mayDiffer(relation flow.Relation, a, b example) bool {
 	return a.separator != b.separator || a.zone != b.zone || a.width != b.width && !harmless
 }
 
-func (s *statement) warnOfArithmetic(call *flow.Origin) {
+func (s *statement) checkArithmetic(call *flow.Origin) {
 	for i, arg := range call.Args {
 		for _, e := range s.examplesOf(arg) {
 			switch {
 			case i == 1 && strings.HasPrefix(call.Name, "percentile"):
 				if call.Name == "percentile" && 0 < e.number() && e.number() < 1 {
-					s.warn(warnings.SQLOtherMeaning, "percentile takes 0 to 100, and got %v; percentile_cont takes 0 to 1", e)
-				}
-				if call.Name == "percentile_disc" && !slices.Contains([]float64{0, 0.5, 1}, e.number()) {
-					s.warn(warnings.SQLOtherMeaning, "percentile_disc rounds its rank down, so for %v it may give a lower value than other databases; percentile_cont agrees with them", e)
+					s.refuse("percentile takes 0 to 100, and got %v; write percentile_cont, which takes 0 to 1", e)
 				}
 			case e.kind == timeKind:
-				s.warn(warnings.SQLTimeForm, "%q needs numbers, and got the time %v; write unixepoch(...) for seconds, or date(..., '-7 days')", call.Name, e)
+				s.refuse("%q needs numbers, and got the time %v; write unixepoch(%s) for seconds, or date(%[3]s, '-7 days')", call.Name, e, s.expressionOf(e))
 			case e.kind == wordKind, e.kind == emptyKind:
-				s.warn(warnings.SQLMixedTypes, "%q needs numbers, and got %v; leave it out with nullif, or repair it with replace", call.Name, e)
-			case e.kind == numeralKind && e.decimals > 0 && len(e.text()) > floatDigits+1 && len(call.Name) == 1:
-				s.warn(warnings.SQLRoundedNumber, "%q rounds %v; decimal_add, decimal_sub and decimal_mul keep all digits", call.Name, e)
+				s.refuseWord(call.Name, e)
 			}
-		}
-	}
-	switch call.Name {
-	case "/":
-		s.warnOfDivision(call.Args[0], call.Args[1])
-	case "%":
-		if slices.ContainsFunc(call.Args, s.mayHaveFraction) {
-			s.warn(warnings.SQLDroppedFraction, "%% drops the fractions of both numbers before it divides; write mod(a, b)")
-		}
-	case "cast as integer":
-		if slices.ContainsFunc(call.Args[0], s.scalesFraction) {
-			s.warn(warnings.SQLDroppedFraction, "cast(... as integer) drops the fraction of an inexact product, so 19.99 * 100 becomes 1998; write cast(round(...) as integer)")
 		}
 	}
 }
 
-func (s *statement) warnOfFixedFormat(call *flow.Origin) {
+func (s *statement) checkFixedFormat(call *flow.Origin) {
 	if call.Name != "strftime" || len(call.Args) == 0 || !isConstant(call.Args[0]) {
 		return
 	}
 	for _, format := range s.examplesOf(call.Args[0]) {
 		if !strings.Contains(format.text(), "%") {
-			s.warn(warnings.SQLTimeForm, "strftime returns its format %v unchanged; write a format such as '%%Y-%%m-%%d'", format)
+			s.refuse("strftime returns its format %v unchanged; write a format such as '%%Y-%%m-%%d'", format)
 		}
 	}
 }
 
-func (s *statement) warnOfNullDates(call *flow.Origin) {
+func (s *statement) checkNullDates(call *flow.Origin) {
 	var failed []example
 	worked := false
 	for _, args := range s.exampleCalls(call) {
@@ -249,6 +232,6 @@ func (s *statement) warnOfNullDates(call *flow.Origin) {
 	for _, e := range failed {
 		shown = append(shown, e.String())
 	}
-	s.warn(warnings.SQLTimeForm, "%s(%s) gives null; write times as '2026-03-01 10:00', and modifiers as '-7 days', 'start of month' or 'unixepoch'",
+	s.refuse("%s(%s) gives null; write times as '2026-03-01 10:00', and modifiers as '-7 days', 'start of month' or 'unixepoch'",
 		call.Name, strings.Join(shown, ", "))
 }

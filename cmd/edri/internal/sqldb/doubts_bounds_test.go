@@ -10,18 +10,18 @@ func TestAMisspeltTimeIsNoBound(t *testing.T) {
 	f := setup(t, Config{})
 	f.addPrices()
 	const count = "select count(*) from events where "
-	f.wantWarning(count+"data->>'utc' > '2026-25-03'", "not a time")
-	f.wantWarning(count+"date(time) = '2026-25-03'", "not a time")
-	f.wantWarning(count+"data->>'utc' > '2026-03-01 11'", "not a time")
+	f.wantRefusal(count+"data->>'utc' > '2026-25-03'", "not a time")
+	f.wantRefusal(count+"date(time) = '2026-25-03'", "not a time")
+	f.wantRefusal(count+"data->>'utc' > '2026-03-01 11'", "not a time")
 	f.want(count+"data->>'utc' > '2026-03-01T11'", "1")
 	f.want(count+"data->>'utc' between '2026-03' and '2026-04-31'", "2")
 }
 
-func TestAPatternWarnsOfAnAbsentTime(t *testing.T) {
+func TestAPatternRefusesAnAbsentTime(t *testing.T) {
 	f := setup(t, Config{})
 	must(f.client.Append(t.Context(), "a", event.ExpectAny, event.Event{ID: "x", Source: "/", Type: "t"}))
-	f.wantWarning("select id from events where time like '2%'", "_time")
-	f.wantWarning("select id from events where time glob '2*'", "_time")
+	f.wantRefusal("select id from events where time like '2%'", "_time")
+	f.wantRefusal("select id from events where time glob '2*'", "_time")
 	f.want("select id from events where _time like '2%'", "x")
 }
 
@@ -31,10 +31,4 @@ func TestASubquerysCollationLosesNoRow(t *testing.T) {
 	for _, column := range []string{"id", "type", "stream"} {
 		f.want("select id from events where "+column+" in (select upper('x') collate nocase)", "x")
 	}
-}
-
-func TestADiscretePercentileWarnsOfItsRank(t *testing.T) {
-	f := setup(t, Config{})
-	f.wantWarning("select percentile_disc(value, 0.9) from generate_series(1, 4)", "rounds its rank down")
-	f.want("select percentile_disc(value, 0.5) from generate_series(1, 4)", "2")
 }

@@ -7,11 +7,10 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // Without a zone, the date functions convert a time to UTC, where it may be on another day than at its own offset.
-// This file warns if that changes a result.
+// This file refuses the statement if that changes a result.
 
 // boundaries is a set of the periods that begin at one midnight.
 type boundaries uint8
@@ -72,8 +71,8 @@ func boundariesAt(date string, days int) boundaries {
 	return b
 }
 
-// warnOfOtherDays judges a call that cuts a time to a period. Others, such as datetime(x), keep the whole moment.
-func (s *statement) warnOfOtherDays(call *flow.Origin) {
+// checkOtherDays judges a call that cuts a time to a period. Others, such as datetime(x), keep the whole moment.
+func (s *statement) checkOtherDays(call *flow.Origin) {
 	var cuts boundaries
 	if call.Name == "date" || call.Name == "time" {
 		cuts = newDay
@@ -90,7 +89,7 @@ func (s *statement) warnOfOtherDays(call *flow.Origin) {
 		}
 	}
 	if cuts != 0 {
-		s.warnOfOtherDay(call, cuts, map[*flow.Origin]bool{})
+		s.checkOtherDay(call, cuts, map[*flow.Origin]bool{})
 	}
 }
 
@@ -110,11 +109,11 @@ func isWholeMoment(format string) bool {
 	return strings.HasSuffix(format, "%SZ") || strings.HasSuffix(format, "%fZ") || strings.HasSuffix(format, "%TZ")
 }
 
-// warnOfDayBounds judges a call such as datetime(x) where it is compared with the start of a day.
-func (s *statement) warnOfDayBounds(times, bounds flow.Operand) {
+// checkDayBounds judges a call such as datetime(x) where it is compared with the start of a day.
+func (s *statement) checkDayBounds(times, bounds flow.Operand) {
 	for _, in := range times {
 		if slices.Contains(momentFunctions, in.Name) && s.startsDay(bounds) {
-			s.warnOfOtherDay(in.Origin, newDay, map[*flow.Origin]bool{})
+			s.checkOtherDay(in.Origin, newDay, map[*flow.Origin]bool{})
 		}
 	}
 }
@@ -127,8 +126,8 @@ func (s *statement) startsDay(o flow.Operand) bool {
 	return slices.ContainsFunc(s.examplesOf(o), func(e example) bool { return e.isDate() || e.from.constant && e.midnight && e.zone == "" })
 }
 
-// warnOfOtherDay looks for a value that a date function, or a date function inside it, moves across one of some boundaries.
-func (s *statement) warnOfOtherDay(call *flow.Origin, cuts boundaries, seen map[*flow.Origin]bool) {
+// checkOtherDay looks for a value that a date function, or a date function inside it, moves across one of some boundaries.
+func (s *statement) checkOtherDay(call *flow.Origin, cuts boundaries, seen map[*flow.Origin]bool) {
 	if s.db.cfg.Zone != nil || seen[call] {
 		return
 	}
@@ -136,11 +135,11 @@ func (s *statement) warnOfOtherDay(call *flow.Origin, cuts boundaries, seen map[
 	cuts = cuts.beforeModifiers(call)
 	for _, in := range slices.Concat(call.Args...) {
 		if slices.Contains(dateFunctions, in.Name) {
-			s.warnOfOtherDay(in.Origin, cuts, seen)
+			s.checkOtherDay(in.Origin, cuts, seen)
 		}
 		for _, e := range s.sourceOf(in.Origin).examples {
 			if e.crosses&cuts != 0 && !e.from.constant {
-				s.warn(warnings.SQLTimeZone, "days and hours are in UTC, where %v is on another day; add --zone with your time zone, or --zone UTC", e)
+				s.refuse("days and hours are in UTC, where %v is on another day; add --zone with your time zone, or --zone UTC", e)
 			}
 		}
 	}

@@ -11,19 +11,19 @@ func TestTheArmsOfACompoundSelectAreCompared(t *testing.T) {
 	f.want(days+"select 1, d as day from c except select 1, _time from events order by day desc", "1 2026-03-01")
 	f.want(days+"select count(d) from (select d from c union select _time from events)", "3")
 	f.want(days+"select * from c except select _time from events", "2026-03-01")
-	f.wantWarning("create table days as select '2026-03-02' d; select * from days except select _time from events", "another form")
+	f.wantRefusal("create table days as select '2026-03-02' d; select * from days except select _time from events", "another form")
 	f.want("select date(_time) day from events except select _time from events")
 	for _, script := range disguises("_time", "select x from t intersect select date(x) from t") {
 		f.want(script, "2026-03-02 00:00:00")
 	}
 	for _, operator := range []string{"except", "intersect", "union"} {
-		f.wantWarning("select data->>'n' from events "+operator+" select id from events", "every number")
-		f.wantWarning("select id, type from events "+operator+" select data->>'n', type from events order by 2", "every number")
+		f.wantRefusal("select data->>'n' from events "+operator+" select id from events", "every number")
+		f.wantRefusal("select id, type from events "+operator+" select data->>'n', type from events order by 2", "every number")
 	}
 	f.want("select data->>'n' from events union select 'all'", "9", "35", "all")
 }
 
-func TestEachTrapWarnsAndItsRemedyDoesNot(t *testing.T) {
+func TestEachTrapIsRefusedAndItsRemedyIsNot(t *testing.T) {
 	f := setup(t, Config{})
 	f.add("a", "t", `{"price":19.99,"tags":["x"],"none":null,"opens":"9:30"}`)
 	for _, c := range []struct{ trap, warning, remedy string }{
@@ -37,17 +37,12 @@ func TestEachTrapWarnsAndItsRemedyDoesNot(t *testing.T) {
 		{"strftime('%Y-%m', _time) = '2026-3'", "leading zeros", "strftime('%Y-%m', _time) = '2026-03'"},
 		{"strftime('%Y-%m', _time) >= '2026-03-01'", "same fields", "strftime('%Y-%m', _time) >= '2026'"},
 		{"date(_time) between '2026-01' and '2026-03'", "same fields", "date(_time) < '2026-04'"},
-		{"data->>'price' % 1", "mod(", "mod(data->>'price', 1) > 0 and position % 1 = 0"},
-		{"cast(data->>'price' * 100 as integer)", "1998", "cast(round(data->>'price' * 100) as integer) = 1999"},
-		{"cast(data->>'price' as decimal(10, 0))", "does not round", "round(data->>'price', 0) = 20"},
 		{"1 < data->>'price' < 5", "0 or 1", "1 < abs(data->>'price') and -1 < 5"},
 		{"data->>'tags' = 'x'", "JSON array", "data->>'tags' != '[]'"},
 		{"'x' in (data->>'tags')", "JSON array", "'x' in (select value from json_each(data->>'tags'))"},
 		{"length(data->>'tags')", "json_array_length", "json_array_length(data->>'tags')"},
-		{"data->'none' is null", "JSON null", "data->>'none' is null"},
-		{"count(data->'none')", "JSON null", "count(data->'tags'->>0)"},
 	} {
-		f.wantWarning("select "+c.trap+" from events", c.warning)
+		f.wantRefusal("select "+c.trap+" from events", c.warning)
 		f.want("select "+c.remedy+" from events", "1")
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // meetContainer takes a JSON array or object. The first always becomes an example, even after many words.
@@ -24,23 +23,23 @@ func (e example) isContainer() bool {
 
 func (e example) looksLikeContainer() bool { return strings.IndexAny(e.text(), "[{") == 0 }
 
-// warnOfContainer warns of an array or object that is compared with a single value. It reports whether it found this mistake.
-func (s *statement) warnOfContainer(c flow.Comparison, container, other example) bool {
+// checkContainer refuses an array or object that is compared with a single value. It reports whether it found this mistake.
+func (s *statement) checkContainer(c flow.Comparison, container, other example) bool {
 	if c.Relation == flow.Sorted || c.Relation == flow.Grouped || container.from == other.from {
 		return false
 	}
 	if !container.isContainer() || other.looksLikeContainer() || other.kind == emptyKind {
 		return false
 	}
-	s.warn(warnings.SQLJSONText, "%v is a JSON array or object, and is compared as text with %v; write ... in (select value from json_each(...)), or a longer path",
-		container, other)
+	s.refuse("%v is a JSON array or object, and is compared as text with %v; write %s in (select value from json_each(%s)), or a longer path",
+		container, other, s.expressionOf(other), s.expressionOf(container))
 	return true
 }
 
-func (s *statement) warnOfArrayLength(call *flow.Origin) {
+func (s *statement) checkArrayLength(call *flow.Origin) {
 	for _, e := range s.examplesOf(call.Args[0]) {
 		if e.isContainer() && e.text()[0] == '[' {
-			s.warn(warnings.SQLJSONText, "length counts the characters of %v; json_array_length counts the elements", e)
+			s.refuse("length counts the characters of %v; json_array_length(%s) counts the elements", e, s.expressionOf(e))
 		}
 	}
 }
@@ -85,39 +84,39 @@ func (s *statement) clusterColumns(o flow.Operand) (list []*source) {
 	return list
 }
 
-// warnOfJSONColumns warns of a whole JSON column that is used as a plain string, a boolean or a null.
-func (s *statement) warnOfJSONColumns() {
+// checkJSONColumns refuses a whole JSON column that is used as a plain string, a boolean or a null.
+func (s *statement) checkJSONColumns() {
 	for _, c := range s.uses.Comparisons {
 		if c.Relation != flow.Sorted && c.Relation != flow.Grouped {
-			s.warnOfJSONComparison(c.Left, c.Right)
-			s.warnOfJSONComparison(c.Right, c.Left)
+			s.checkJSONComparison(c.Left, c.Right)
+			s.checkJSONComparison(c.Right, c.Left)
 		}
 	}
 	for _, call := range s.uses.Calls {
 		if isPattern(call.Name) && len(call.Args) >= 2 {
-			s.warnOfJSONPattern(call.Args[1], call.Args[0])
+			s.checkJSONPattern(call.Args[1], call.Args[0])
 		}
 	}
 	for _, word := range s.jsonWordsOf(s.uses.Conditions) {
-		s.warnOfJSONText(word, "is false as a condition")
+		s.refuseJSONText(word, "is false as a condition")
 	}
 	for _, word := range s.jsonWordsOf(s.nullTests()) {
 		if word.value == "null" && !word.from.searched["null"] {
-			s.warnOfJSONText(word, "is not null")
+			s.refuseJSONText(word, "is not null")
 		}
 	}
 }
 
-// warnOfPathConditions warns of a path that is used as a condition, and whose result is a text.
-func (s *statement) warnOfPathConditions() {
+// checkPathConditions refuses a path that is used as a condition, and whose result is a text.
+func (s *statement) checkPathConditions() {
 	for _, in := range s.uses.Conditions {
 		switch in.Name {
 		case "->":
-			s.warn(warnings.SQLJSONText, "-> returns JSON text, and even the text 'true' is false as a condition; write ->>")
+			s.refuse("-> returns JSON text, and even the text 'true' is false as a condition; write ->>")
 		case "->>", "json_extract":
 			for _, e := range s.examplesOf(flow.Operand{in}) {
 				if e.kind == wordKind {
-					s.warn(warnings.SQLMixedTypes, "%v is a text, which is false as a condition unless it starts with a number; compare it with a value", e)
+					s.refuse("%v is a text, which is false as a condition unless it starts with a number; compare it with a value", e)
 				}
 			}
 		}
@@ -132,7 +131,7 @@ func (s *statement) nullTests() flow.Operand {
 	return s.uses.Counted
 }
 
-func (s *statement) warnOfJSONComparison(column, others flow.Operand) {
+func (s *statement) checkJSONComparison(column, others flow.Operand) {
 	for _, word := range s.jsonWordsOf(column) {
 		for _, other := range s.examplesOf(others) {
 			if other.from.isJSON || other.kind == emptyKind || isJSONWord(other.text()) {
@@ -141,19 +140,19 @@ func (s *statement) warnOfJSONComparison(column, others flow.Operand) {
 			isBoolean := (word.value == "true" || word.value == "false") && (other.text() == "1" || other.text() == "0")
 			isQuoted := slices.ContainsFunc(word.from.examples, func(e example) bool { return e.value == `"`+other.text()+`"` })
 			if isBoolean || isQuoted || !word.from.hasPlain(other.kind) {
-				s.warnOfJSONText(word, "is compared with "+other.String())
+				s.refuseJSONText(word, "is compared with "+other.String())
 			}
 		}
 	}
 }
 
-func (s *statement) warnOfJSONPattern(column, patterns flow.Operand) {
+func (s *statement) checkJSONPattern(column, patterns flow.Operand) {
 	for _, word := range s.jsonWordsOf(column) {
 		for _, pattern := range s.examplesOf(patterns) {
 			text := pattern.text()
 			fitsQuotes := strings.IndexAny(text, `%*_?"[{`) == 0 && strings.LastIndexAny(text, `%*_?"]}`) == len(text)-1
 			if word.text()[0] == '"' && !fitsQuotes && !word.from.hasPlain(wordKind) {
-				s.warnOfJSONText(word, "is matched with "+pattern.String())
+				s.refuseJSONText(word, "is matched with "+pattern.String())
 			}
 		}
 	}
@@ -164,7 +163,7 @@ func (s *source) hasPlain(kind valueKind) bool {
 	return slices.ContainsFunc(s.examples, func(e example) bool { return e.kind == kind && !isJSONWord(e.text()) })
 }
 
-func (s *statement) warnOfJSONText(word example, use string) {
+func (s *statement) refuseJSONText(word example, use string) {
 	_, column, _ := strings.Cut(word.from.name, ".")
 	advice := column + "->>'$'"
 	switch {
@@ -173,5 +172,5 @@ func (s *statement) warnOfJSONText(word example, use string) {
 	case word.looksLikeContainer():
 		advice = column + "->>'FIELD', or json_each(" + column + ")"
 	}
-	s.warn(warnings.SQLJSONText, "%s has JSON text such as %.40q, which %s; write %s", word.from.name, word.text(), use, advice)
+	s.refuse("%s has JSON text such as %.40q, which %s; write %s", word.from.name, word.text(), use, advice)
 }

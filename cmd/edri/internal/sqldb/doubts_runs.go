@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/workflows"
@@ -51,12 +50,4 @@ func (s *statement) warnOfWorkflowTypes(names []string) {
 
 func (s *statement) warnOfStatus(text string) {
 	s.warn(warnings.SQLUnknownName, "no run can have the status %q: the statuses are %v; paused and queued are columns, and values of _state", text, statuses)
-}
-
-// warnOfPausedFailure warns if the statement tests the column failing, which is null for a run that a failure has paused.
-func (s *statement) warnOfPausedFailure(r client.Run) {
-	if s.sources.live["runs.failing"] != nil && r.Failing == nil && r.Paused {
-		s.warn(warnings.SQLNullValue, "runs.failing describes a step that is being retried, and is null for a paused run such as %q; "+
-			"runs('failing = true') also selects the runs that a failure has paused", r.ID)
-	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-func TestWholeJSONColumnsWarnIfUsedAsPlainValues(t *testing.T) {
+func TestWholeJSONColumnsAreRefusedIfUsedAsPlainValues(t *testing.T) {
 	f := setup(t, Config{})
 	must(f.client.CreateBucket(t.Context(), "b", client.BucketConfig{}))
 	for key, value := range map[string]string{"string": `"paid"`, "bool": "true", "none": "null", "object": `{"a":"x"}`} {
@@ -25,7 +25,7 @@ func TestWholeJSONColumnsWarnIfUsedAsPlainValues(t *testing.T) {
 	} {
 		for _, from := range []string{"key k, value v from keys", "type k, data v from events"} {
 			start := "select count(*) from (select " + from + ") where k = '" + c.key + "' and "
-			f.wantWarning(start+c.trap, "has JSON text")
+			f.wantRefusal(start+c.trap, "has JSON text")
 			f.want(start+c.remedy, "1")
 		}
 	}
@@ -47,13 +47,13 @@ func TestConditionsThatNoRunOrKeyCanMeetWarn(t *testing.T) {
 	f.want("select 1 from runs where type = 'order'")
 }
 
-func TestTextsAsConditionsAndFixedFormatsWarn(t *testing.T) {
+func TestTextsAsConditionsAndFixedFormatsAreRefused(t *testing.T) {
 	f := setup(t, Config{})
 	f.add("s", "t", `{"ok":true,"name":"Iron"}`)
 	const start = "select count(*) from events where "
 	for _, trap := range []string{"data->'ok'", "not data->'ok'", "data->'ok' is true", "data->>'name'"} {
-		f.wantWarning(start+trap, "false as a condition")
+		f.wantRefusal(start+trap, "false as a condition")
 	}
 	f.want(start+"data->>'ok' and data->>'name' is not null", "1")
-	f.wantWarning("select strftime('YYYY-MM', _time) from events", "unchanged")
+	f.wantRefusal("select strftime('YYYY-MM', _time) from events", "unchanged")
 }

@@ -70,12 +70,6 @@ func TestNoAliasViewOrCopyHidesADoubtfulValue(t *testing.T) {
 		{"select 0 - lag(x) over (order by p) from t", "data->>'utc'", "data->>'price'", "got the time"},
 		{"select x - 7 from t", "current_date", "julianday()", "got the time"},
 		{"select median(x) from t", "data->>'word'", "data->>'price'", "needs numbers"},
-		{"select x / 2 from t", "data->>'f'", "1.0 * data->>'f'", "remainder"},
-		{"select cast(x as numeric) / 2 from t", "data->>'cost'", "data->>'price'", "remainder"},
-		{"select (x + 1) * 3 / 2 from t", "data->>'f'", "data->>'n'", "remainder"},
-		{"select 100 * sum(x) / count(*) from t", "data->>'n'", "data->>'f'", "remainder"},
-		{"select sum(x) / nullif(count(*), 0) from t", "data->>'n' > 10", "1.0 * (data->>'n' > 10)", "remainder"},
-		{"select x / sum(x) over () from t", "data->>'n'", "data->>'price'", "remainder"},
 		{"select strftime('%Y', x) from t", "data->>'n'", "julianday(time)", "4714 BC"},
 		{"select p from t where x > unixepoch('now')", "1700000000000", "1700000000", "milliseconds"},
 		{"select p from t where x like '2026-03-01T%'", "time", "data->>'utc'", "cannot match"},
@@ -91,7 +85,7 @@ func TestNoAliasViewOrCopyHidesADoubtfulValue(t *testing.T) {
 		{"select max(value) from t, json_each(x)", "data->>'list'", "'[9, 10]'", "compared as text"},
 	} {
 		for _, script := range disguises(c.doubtful, c.question) {
-			f.wantWarning(script, c.warning)
+			f.wantRefusal(script, c.warning)
 		}
 		for _, script := range disguises(c.plain, c.question) {
 			if err := f.run(script); err != nil || f.warnings != nil {
@@ -99,7 +93,7 @@ func TestNoAliasViewOrCopyHidesADoubtfulValue(t *testing.T) {
 			}
 		}
 	}
-	f.wantWarning("create table big as select iif(value = 4000, '1', value) x from generate_series(1, 5000); select max(x) from big", "every number")
+	f.wantRefusal("create table big as select iif(value = 4000, '1', value) x from generate_series(1, 5000); select max(x) from big", "every number")
 	f.want("create table codes as select '0' || char(value) || '8' x from generate_series(65, 90); select max(x) from codes", "0Z8")
 	f.want("select data->>'price' from events order by 1 collate decimal", "9.4", "35.6")
 	f.want("select data->>'code' from events except select '9'", "10")
@@ -128,8 +122,8 @@ func TestTimesCompareAlikeInEachPlace(t *testing.T) {
 		}
 	}
 	f.want("update c set p = -p where x = '2026-03-02'; select min(p) from c", "-2")
-	f.wantWarning("create view w as select p from c where x = '2026-03-02'; select * from w", "another form")
-	f.wantWarning("create table named as select x = '2026-03-02' from c", "another form")
+	f.wantRefusal("create view w as select p from c where x = '2026-03-02'; select * from w", "another form")
+	f.wantRefusal("create table named as select x = '2026-03-02' from c", "another form")
 	f.want("select count(*) from sqlite_schema where sql like '%collate%'", "0")
 }
 
@@ -144,11 +138,11 @@ func TestAnEventWithoutATimeHasItsStamp(t *testing.T) {
 			f.want("select count(*) from "+table+" where "+plain, "1")
 		}
 		for _, doubtful := range []string{"where t > datetime('now', '-1 day')", "group by date(t)", "order by t"} {
-			f.wantWarning("select 1 from (select time t from "+table+") "+doubtful, "_time")
+			f.wantRefusal("select 1 from (select time t from "+table+") "+doubtful, "_time")
 		}
 	}
 	f.want("select date(time) from events where type = 'timed'", "2026-03-01")
-	f.wantWarning("create table model as select position, time from events", "_time")
+	f.wantRefusal("create table model as select position, time from events", "_time")
 	f.wantMistake("select _time from copy", "_time", "coalesce")
 }
 
@@ -176,7 +170,7 @@ func TestStatisticsAndCasefold(t *testing.T) {
 	f := setup(t, Config{})
 	const values = " from json_each('[2, 4, 4, 4, 5, 5, 7, 9, null]')"
 	f.want("select median(value), percentile(value, 75), percentile_cont(value, 0.75), stddev_pop(value)"+values, "4.5 5.5 5.5 2")
-	f.wantWarning("select percentile(value, 0.95)"+values, "0 to 100")
+	f.wantRefusal("select percentile(value, 0.95)"+values, "0 to 100")
 	f.wantMistake("select stddev(value)"+values, "stddev", "stddev_samp")
 	f.want("select casefold('KÖLNER Straße'), casefold(null), lower('ÖL'), 'Ö' like 'ö'", "kölner strasse <nil> Öl 0")
 }
@@ -190,6 +184,6 @@ func TestLongStatementsAreJudgedToo(t *testing.T) {
 		rows = append(rows, fmt.Sprintf("(%d)", i))
 	}
 	list := strings.Join(rows, ",")
-	f.wantWarning("select 1 from events where data->>'code' in ("+list+")", "every number")
-	f.wantWarning("select distinct column1 from events, (values "+list+") where data->>'code' = column1", "every number")
+	f.wantRefusal("select 1 from events where data->>'code' in ("+list+")", "every number")
+	f.wantRefusal("select distinct column1 from events, (values "+list+") where data->>'code' = column1", "every number")
 }

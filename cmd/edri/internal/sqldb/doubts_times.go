@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 const (
@@ -16,8 +15,8 @@ const (
 	minUnixMilliseconds = 1e11
 )
 
-// warnOfJulianDays warns of a year or a duration that a date function gets without a modifier.
-func (s *statement) warnOfJulianDays(call *flow.Origin) {
+// checkJulianDays refuses a year or a duration that a date function gets without a modifier.
+func (s *statement) checkJulianDays(call *flow.Origin) {
 	args := call.Args
 	if call.Name == "strftime" && len(args) > 0 {
 		args = args[1:]
@@ -27,19 +26,19 @@ func (s *statement) warnOfJulianDays(call *flow.Origin) {
 	}
 	for _, e := range s.examplesOf(args[0]) {
 		if !e.from.invented && 1 < e.number() && e.number() < julianDayOfYear0 {
-			s.warn(warnings.SQLTimeForm, "%s reads %v as days since 4714 BC; write a date as '2026-03-01', or add 'unixepoch' for seconds", call.Name, e)
+			s.refuse("%s reads %v as days since 4714 BC; write a date as '2026-03-01', or add 'unixepoch' for seconds", call.Name, e)
 		}
 	}
 }
 
-func (s *statement) warnOfMilliseconds(seconds, other example) {
+func (s *statement) checkMilliseconds(seconds, other example) {
 	if seconds.from.name == "unixepoch" && other.number() > minUnixMilliseconds {
-		s.warn(warnings.SQLTimeForm, "unixepoch gives seconds, and is compared with %v; divide milliseconds by 1000.0", other)
+		s.refuse("unixepoch gives seconds, and is compared with %v; divide milliseconds by 1000.0", other)
 	}
 }
 
-// warnOfTimePatterns warns of a pattern that has a T after its date while the times have a space, or the reverse.
-func (s *statement) warnOfTimePatterns(call *flow.Origin) {
+// checkTimePatterns refuses a pattern that has a T after its date while the times have a space, or the reverse.
+func (s *statement) checkTimePatterns(call *flow.Origin) {
 	const day = len(time.DateOnly)
 	for _, pattern := range s.examplesOf(call.Args[0]) {
 		text := pattern.text()
@@ -48,7 +47,7 @@ func (s *statement) warnOfTimePatterns(call *flow.Origin) {
 		}
 		for _, e := range s.examplesOf(call.Args[1]) {
 			if e.kind == timeKind && e.separator != text[day] {
-				s.warn(warnings.SQLTimeForm, "the pattern %v cannot match times of the form %v; compare date(...), or use >= and <", pattern, e)
+				s.refuse("the pattern %v cannot match times of the form %v; compare date(...), or use >= and <", pattern, e)
 			}
 		}
 	}
@@ -68,14 +67,14 @@ func (e example) layout() string {
 	}, e.text())
 }
 
-// warnOfTimeParts judges parts of times, such as 09:00, 03 and 2026-03, which compare rightly as texts only
+// checkTimeParts judges parts of times, such as 09:00, 03 and 2026-03, which compare rightly as texts only
 // if they have one layout. It reports whether it found a mistake.
-func (s *statement) warnOfTimeParts(c flow.Comparison, a, b example) bool {
+func (s *statement) checkTimeParts(c flow.Comparison, a, b example) bool {
 	isText := func(e example) bool { return e.kind != numberKind && countDigits(e.text()) > 0 }
 	if !isText(a) || !isText(b) || c.Collation != "" && c.Collation != timeOrTextCollation || !layoutsClash(c.Relation, a, b) {
 		return false
 	}
-	s.warn(warnings.SQLTimeForm, "%v is compared as text with %v; write both with the same fields and with leading zeros, as in '09:00:00', '03' or '2026-03-31'", a, b)
+	s.refuse("%v is compared as text with %v; write both with the same fields and with leading zeros, as in '09:00:00', '03' or '2026-03-31'", a, b)
 	return true
 }
 
@@ -92,7 +91,7 @@ func layoutsClash(relation flow.Relation, a, b example) bool {
 	case relation == flow.Sorted, relation == flow.Grouped:
 		isPM := func(e example) bool { return strings.HasSuffix(strings.ToLower(e.text()), "pm") }
 		return relation == flow.Sorted && a.isClock() && b.isClock() && (countDigits(a.text()) != countDigits(b.text()) || isPM(a) != isPM(b))
-	case a.kind == numeralKind && b.kind == numeralKind: // warnOfTextOrder judges their order
+	case a.kind == numeralKind && b.kind == numeralKind: // checkTextOrder judges their order
 		return relation != flow.Less
 	}
 	// "09:00:00 < 09:00" is false as text too.

@@ -105,7 +105,7 @@ func readEvents(s *statement, chosen selection) iter.Seq2[event.Recorded, error]
 
 func (s *statement) newEventRead(chosen selection) (eventRead, error) {
 	last := s.db.last
-	r := eventRead{Query: client.Query{Where: chosen.filter, Reverse: chosen.reverse, To: last, MinPosition: last, Epoch: s.db.epoch}}
+	r := eventRead{Query: client.Query{Where: chosen.filter, LenientWhere: true, Reverse: chosen.reverse, To: last, MinPosition: last, Epoch: s.db.epoch}}
 	r.Consistency = client.AllowStale // a linearizable read has found the last position
 	if chosen.whole {
 		r.From = 1

@@ -39,8 +39,6 @@ type form struct {
 	zone      string // of a time
 	midnight  bool
 	crosses   boundaries // that lie between the time's own date and its date in UTC
-	// zeroFraction is true for a numeral such as 7.00.
-	zeroFraction bool
 }
 
 func formOf(text string) form {
@@ -63,7 +61,7 @@ func formOf(text string) form {
 	if strings.ContainsAny(text, "eE") {
 		return form{kind: numeralKind, decimals: 1}
 	}
-	return form{kind: numeralKind, width: digits, decimals: len(fraction), zeroFraction: strings.Trim(fraction, "0") == ""}
+	return form{kind: numeralKind, width: digits, decimals: len(fraction)}
 }
 
 // hasMonth is false for a date such as 2026-25-03.
@@ -142,7 +140,13 @@ func (e example) isCode() bool {
 	return e.kind == numeralKind && e.from.words == maxWords && strings.ContainsAny(e.text(), "eE")
 }
 
-// String shows the value and its source in a warning.
+// mayBeLeftOut reports whether the statement itself tests for such a value, so that it may not reach its other uses.
+func (e example) mayBeLeftOut() bool {
+	isWord := (e.kind == wordKind || e.kind == emptyKind) && !e.looksLikeContainer()
+	return e.from.typeTested || isWord && (e.from.matched || e.from.searched[e.value])
+}
+
+// String shows the value and its source in an error.
 func (e example) String() string {
 	shown := e.text()
 	switch {
@@ -196,6 +200,8 @@ type source struct {
 	bounds []bound
 	// searched has the constants that the statement looks for with = or in, as strings and float64s.
 	searched map[any]bool
+	// The statement tests the values with like or glob, or with typeof.
+	matched, typeTested bool
 	// isEventTime is true for the column time of events, and for its copies.
 	isEventTime bool
 	hadNull     bool

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -56,6 +57,9 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 		}
 	}
 	known.found = known.found || text != ""
+	if !known.found {
+		known.missed(document)
+	}
 	switch {
 	case text == "" || text == "null":
 	case text == "true" || text == "false":
@@ -74,6 +78,7 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 			known.source.meet(string(unquoted))
 		}
 	case !setNumber(ctx, text, known.source):
+		s.blame(text)
 		s.fail(s.mistake(path.Text(), fmt.Sprintf("the number %.60s has too many digits for SQLite", text),
 			"-> keeps its text, for decimal_sum, decimal_mul and decimal_cmp; cast(... -> ... as real) rounds it"))
 	}
@@ -94,8 +99,11 @@ func (db *DB) findWithSQLite(document, path sqlite3.Value) (string, error) {
 
 // jsonPath is a path that a statement has given to ->>.
 type jsonPath struct {
-	source *source // nil if no warning depends on the values
+	source *source // nil if no check depends on the values
 	found  bool    // some row had a value
+	// Until then, misses counts the rows, and other is a similar path that one of them has.
+	misses        uint64
+	parsed, other *filter.Path
 	// member and quoted are set if the path is one plain name.
 	member *filter.Path
 	quoted []byte
@@ -113,6 +121,10 @@ func (s *statement) pathOf(path sqlite3.Value) *jsonPath {
 	}
 	p := &jsonPath{source: s.sources.live["'"+path.Text()+"'"]}
 	s.paths[path.Text()] = p
+	p.parsed = filter.Member(path.Text())
+	if steps, ok := strings.CutPrefix(path.Text(), "$"); ok {
+		p.parsed, _ = filter.ParsePath("data" + steps) // nil for a syntax that only SQLite has
+	}
 	name := strings.TrimPrefix(path.Text(), "$.")
 	member, err := filter.ParsePath("data." + name)
 	if err == nil && !strings.ContainsAny(name, "$.[ \t\r\n") {
@@ -120,6 +132,13 @@ func (s *statement) pathOf(path sqlite3.Value) *jsonPath {
 		p.quoted = []byte(`"` + name + `"`)
 	}
 	return p
+}
+
+func (p *jsonPath) missed(document sqlite3.Value) {
+	p.misses++
+	if p.parsed != nil && p.other == nil && document.Type() == sqlite3.TEXT && filter.IsSampled(p.misses) {
+		p.other = p.parsed.OtherSpelling(document.RawText())
+	}
 }
 
 // findMember is a faster findWithSQLite for the usual case. It returns "" wherever the two could differ:
@@ -171,41 +190,29 @@ func parseFloat(text string) (f float64, exact bool) {
 	return f, want == filter.CanonicalNumber(strconv.AppendFloat(nil, f, 'e', -1, 64))
 }
 
-// warnOfLongNumbers examines valid JSON that may reach json_each or json_tree, which round in silence.
-func (s *statement) warnOfLongNumbers(document []byte) {
-	quoted := false
-	for i := 0; i < len(document); i++ {
-		c := document[i]
-		switch {
-		case c == '\\':
-			i++
-		case c == '"':
-			quoted = !quoted
-		case !quoted && (c == '-' || '0' <= c && c <= '9'):
-			end := len(document) - len(bytes.TrimLeft(document[i:], "0123456789+-.eE"))
-			number := string(document[i:end])
-			i = end - 1
-			_, exact := parseFloat(number)
-			if exact {
-				continue
-			}
-			if _, err := strconv.ParseInt(number, 10, 64); err != nil {
-				s.warn(warnings.SQLRoundedNumber, "json_each and json_tree round a value such as %.60s; json->fullkey keeps its text", number)
-			}
+// checkPaths judges the paths that no row had. A read model's few new events often lack optional values.
+func (s *statement) checkPaths() {
+	if len(s.paths) == maxPaths || s.unseen != 0 {
+		return
+	}
+	var missing []string
+	for _, path := range slices.Sorted(maps.Keys(s.paths)) {
+		known := s.paths[path]
+		if known.found || strings.TrimPrefix(path, "$.") == longKeyExtension {
+			continue
 		}
+		if known.other != nil && !s.allowsFor(known.other) {
+			s.refuse("no row has a value at '%s', but there is a similar path; write %s", path, sqlite3.Quote(known.other.SQL()))
+		}
+		missing = append(missing, "'"+path+"'")
+	}
+	if len(missing) > 0 {
+		s.warn(warnings.SQLUnknownName, "no row had a value at %s; check the spelling", strings.Join(missing, " or "))
 	}
 }
 
-// warnOfPaths tells of paths that are probably misspelt. A read model's few new events often lack optional values.
-func (s *statement) warnOfPaths() {
-	var missing []string
-	for path, known := range s.paths {
-		if !known.found && strings.TrimPrefix(path, "$.") != longKeyExtension {
-			missing = append(missing, "'"+path+"'")
-		}
-	}
-	if len(missing) > 0 && len(s.paths) < maxPaths && s.unseen == 0 {
-		slices.Sort(missing)
-		s.warn(warnings.SQLUnknownName, "no row had a value at %s; check the spelling, and write a nested path as '$.a.b'", strings.Join(missing, " or "))
-	}
+// allowsFor reports whether the statement takes another path as an alternative, as it may with coalesce.
+func (s *statement) allowsFor(other *filter.Path) bool {
+	isOther := func(p *jsonPath) bool { return p.parsed != nil && p.parsed.SQL() == other.SQL() }
+	return s.withViews.has("coalesce", "ifnull", "or", "case") && slices.ContainsFunc(slices.Collect(maps.Values(s.paths)), isOther)
 }

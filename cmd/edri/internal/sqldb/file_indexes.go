@@ -3,8 +3,6 @@ package sqldb
 import (
 	"fmt"
 	"strings"
-
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // roundedTables selects the tables with an index that may depend on round: by an expression, a condition or a generated column.
@@ -13,16 +11,17 @@ const roundedTables = `select tbl_name from sqlite_schema where type in ('table'
 
 // repairIndexes rebuilds indexes that were written with SQLite's own round, whose results differ from this package's.
 // A search in such an index misses rows. Another program may write to the file at any time, so no mark in the file can replace the check.
-func (db *DB) repairIndexes() error {
+// If mayMiss is true, an index that cannot be rebuilt is no error.
+func (db *DB) repairIndexes(mayMiss bool) error {
 	tables, err := db.query(roundedTables)
 	if err != nil {
 		return err
 	}
 	for _, row := range tables {
 		err := db.repairIndexesOf(row[0])
-		if err != nil { // the script still runs, so that it can drop the index
-			db.newReporter().Warn(warnings.SQLStaleIndex, fmt.Sprintf("results may be wrong: an index of the table %s may have values from another round function, "+
-				"and cannot be rebuilt (%v); remove the cause, or drop the index", row[0], err))
+		if err != nil && !mayMiss {
+			return fmt.Errorf("an index of the table %s has values from another round function, and cannot be rebuilt (%v); "+
+				"drop the index, or add --unchecked to remove the cause", row[0], err)
 		}
 	}
 	return nil

@@ -22,6 +22,9 @@ func TestIndexesFromAnotherRoundFunctionAreRebuilt(t *testing.T) {
 	f.want("select count(*) from a where round(x, 2) = 2.68", "2")
 
 	check(plain.Exec("create table d(x); create unique index id on d(round(x, 2)); insert into d values (2.675), (2.68)"))
-	f.wantWarning("drop index id", "cannot be rebuilt")
+	if err := f.run("select count(*) from d where round(x, 2) = 2.68"); err == nil || f.rows != nil {
+		t.Errorf("got %q from an index that cannot be rebuilt", f.rows)
+	}
+	f.want("drop index id")
 	f.want("select count(*) from d where round(x, 2) = 2.68", "2")
 }

@@ -40,7 +40,7 @@ func roundDecimal(f float64, digits int) float64 {
 	if math.IsInf(f, 0) {
 		return f
 	}
-	decimal, _ := decimalOf(f)
+	decimal := decimalOf(f)
 	scale, _ := new(big.Rat).SetString("1e" + strconv.Itoa(digits))
 	units := decimal.Mul(decimal, scale).FloatString(0)
 	rounded, _ := strconv.ParseFloat(units+"e"+strconv.Itoa(-digits), 64) // an overflow gives infinity

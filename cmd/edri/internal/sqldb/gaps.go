@@ -32,6 +32,9 @@ type part struct {
 
 // readWhole gives the events of a read to emit, until emit returns false.
 func (s *statement) readWhole(r eventRead, emit func(event.Recorded) bool) error {
+	if len(s.queries) < maxSearches {
+		s.queries = append(s.queries, r.Query)
+	}
 	s.selected[streams{r.Stream, r.StreamPrefix}] = true
 	s.skips = s.skips || r.continues && (r.From > 1 || !r.Since.IsZero())
 	if r.continues {

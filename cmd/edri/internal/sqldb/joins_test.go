@@ -162,11 +162,11 @@ func TestAJoinComputesNoValueThatTheStatementLeavesOut(t *testing.T) {
 	}
 }
 
-func TestAJoinStillWarnsOfItsValues(t *testing.T) {
+func TestAJoinStillChecksItsValues(t *testing.T) {
 	f := setup(t, Config{})
 	f.addOrders(20)
-	f.wantWarning("select 1 from events o join events p on p.data->>'code' = o.data->>'order'", "greater than every number")
-	f.wantWarning("select 1 from events o join events p on p.data->>'odrer' = o.data->>'order'", "spelling")
+	f.wantRefusal("select 1 from events o join events p on p.data->>'code' = o.data->>'order'", "greater than every number")
+	f.wantRefusal("select 1 from events o join events p on p.data->>'odrer' = o.data->>'order'", "write '$.order'")
 	f.wantMistake("select 1 from events where data match 'paid'", "select", "like or glob")
 	f.want("create table named as select (select 1 from events p where p.data->>'order' = o.data->>'order') from events o")
 	f.want("select count(*) from sqlite_schema where sql like '%edri_key%'", "0")
@@ -175,7 +175,7 @@ func TestAJoinStillWarnsOfItsValues(t *testing.T) {
 // A copy has the types of the columns, and SQLite joins it without any addition.
 func TestRandomJoinsGiveTheRowsOfPlainTables(t *testing.T) {
 	slow.Test(t)
-	f := setup(t, Config{})
+	f := setup(t, Config{Unchecked: true})
 	f.fill()
 	for i, value := range []string{`7`, `7.0`, `"7"`, `"07"`, `" 7"`, `7.5`, `"7.5"`, `"a"`, `"A"`, `"a "`, `null`, `true`, `1`, `""`, `[7]`, `9007199254740993`, `"9007199254740993"`, `1e18`} {
 		f.add(testNames[i%len(testNames)], "v", `{"v":`+value+`}`)

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"strings"
 	"time"
-
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // This file finds the mistakes with kinds of values that a statement's tokens show, before it runs.
@@ -38,11 +36,6 @@ func (ts tokens) endOfOperand(i int) int {
 			return i
 		}
 	}
-}
-
-// hasScale reports whether a type such as decimal(10, 2) ends at a token.
-func (ts tokens) hasScale(last int) bool {
-	return ts.get(last).is(")") && ts.get(last-2).is(",") && ts.get(last-5).is("decimal", "numeric")
 }
 
 // closing returns the index of the parenthesis that closes the parenthesis at open.
@@ -102,7 +95,7 @@ func beginsWithDate(text string) bool {
 	return err == nil
 }
 
-// checkKinds refuses or warns of the expression at a token, if it is wrong whatever the data is.
+// checkKinds refuses the expression at a token, if it is wrong whatever the data is.
 func (s *statement) checkKinds(i int) error {
 	ts := s.words
 	t := ts[i]
@@ -121,12 +114,9 @@ func (s *statement) checkKinds(i int) error {
 				"write cast(... as integer), or put the number into single quotes with its leading zeros, as in '03'")
 		}
 	case t.orders() && ts.get(ts.endOfOperand(i+1)).orders():
-		s.warn(warnings.SQLOtherMeaning, "a < b < c compares c with the result of a < b, which is 0 or 1; write a < b and b < c")
+		s.refuse("a < b < c compares c with the result of a < b, which is 0 or 1; write a < b and b < c")
 	case t.is("cast") && ts.get(i+1).is("("):
 		target := ts.get(ts.closing(i+1) - 1)
-		if ts.hasScale(ts.closing(i+1) - 1) {
-			s.warn(warnings.SQLOtherMeaning, "cast ignores the digits of a type such as decimal(10, 2), and does not round; write round(..., 2)")
-		}
 		if target.is("date", "time", "datetime", "timestamp", "timestamptz", "string", "json") {
 			return mistakeAt(s.script, target.at, "SQLite has no type "+target.text+", and would return a number",
 				"write date(...), datetime(...), json(...) or cast(... as text)")
@@ -143,18 +133,9 @@ func (s *statement) checkArrow(i int) error {
 		return mistakeAt(s.script, ts[i].at, "-> returns JSON text, which cannot be compared with this value", "write ->>, or use decimal_cmp")
 	}
 	next := ts.get(i + 2)
-	testsNull := next.is("isnull", "notnull") || next.is("is", "not") && (ts.get(i+3).is("null") || ts.get(i+3).is("not") && ts.get(i+4).is("null"))
-	call := start - 2
-	if ts.get(start - 1).is("distinct") {
-		call--
-	}
-	if testsNull || ts.get(call).is("count", "coalesce", "ifnull") && ts.get(call+1).is("(") && next.is(")", ",") {
-		s.warn(warnings.SQLJSONText, "-> returns a JSON null as the text 'null', which is not null; write ->>, or json_type(...) to test whether a field exists")
-	}
 	sorted := ts.get(start-2).is("min", "max", "order") && ts.get(start-1).is("(", "by") && !next.computes() && !next.is("collate")
 	if sorted || !ts.get(start-1).computes() && next.is("<", "<=", ">", ">=", "between", "asc", "desc") {
-		s.ordersJSON = true
-		s.warn(warnings.SQLJSONText, "-> returns JSON text, in which 9 is greater than 10; write ->>")
+		s.refuse("-> returns JSON text, in which 9 is greater than 10; write ->>")
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
 		"1 order by e.data->'n'":                          "write ->>",
 		"(select max(data->'n') from events) is not null": "write ->>",
 	} {
-		f.wantWarning(count+condition, warning)
+		f.wantRefusal(count+condition, warning)
 	}
 	for _, c := range [][3]string{
 		{"data->'n' in (7, 8)", "->", "write ->>"},
@@ -46,31 +46,18 @@ func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
 	}
 }
 
-func TestAveragesProductsAndElementsAreNotRoundedInSilence(t *testing.T) {
+func TestSumsAndAveragesAddDecimals(t *testing.T) {
 	slow.Test(t)
 	f := setup(t, Config{})
 	f.add("a", "t", `{"prices":[19.99,1.1],"id":9007199254740993,"text":"\"123456789012345678901"}`)
 	const prices = " from events, json_each(data, '$.prices')"
 	f.want("select avg(value), avg(key), avg(null), decimal_sum(decimal_mul(value, 3))"+prices, "10.545 0.5 <nil> 63.27")
 	f.want("select sum(value) from json_each('[999999999.999999, 1e-7, 0.000001, -1e9, -0.3]')", "-0.2999999")
-	f.wantWarning("select avg(stream) from events", "avg counts")
-	f.wantWarning("select sum(value * 3)"+prices+" where key = 1", "decimal_mul")
+	f.wantRefusal("select avg(stream) from events", `"avg" needs numbers`)
 	f.want("select count(*), sum(1.0 / 3)", "1 0.3333333333333333")
-	f.add("a", "t", `{"prices":[123456789012345678901]}`)
-	f.wantWarning("select value"+prices, "123456789012345678901")
 }
 
-func TestAReadModelThatCanNeverBeginGetsAWarning(t *testing.T) {
+func TestAReadModelThatCanNeverBeginIsRefused(t *testing.T) {
 	f := setup(t, Config{})
-	f.wantWarning("create table t(p); insert into t select position from events where position > (select max(p) from t)", "coalesce")
-}
-
-func TestRoundingIsReportedThroughAliasesAndViews(t *testing.T) {
-	f := setup(t, Config{})
-	f.add("a", "t", `{"price":1.1,"ids":[123456789012345678901]}`)
-	const totals = "select (data->>'price') * 3 total from events"
-	f.wantWarning("select sum(total) from ("+totals+")", "decimal_mul")
-	f.wantWarning("select sum(total + 0) over () from ("+totals+")", "decimal_mul")
-	f.wantWarning("create view totals as "+totals+"; select sum(total) from totals", "decimal_mul")
-	f.wantWarning("create view ids as select value from events, json_each(data, '$.ids'); select * from ids", "123456789012345678901")
+	f.wantRefusal("create table t(p); insert into t select position from events where position > (select max(p) from t)", "coalesce")
 }

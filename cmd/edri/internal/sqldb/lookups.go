@@ -31,7 +31,7 @@ const (
 	scannedPerSent = 32
 	// keepFactor limits an attempt to keep rows, as a multiple of the earlier cost.
 	keepFactor = 4
-	// maxKeptBytes bounds the kept rows of a statement. Beyond it, the join reads again and again, and gets a warning.
+	// maxKeptBytes bounds the kept rows of a statement. Beyond it, the join reads again and again.
 	maxKeptBytes = 1 << 30
 	// keptRowBytes is a guess at the memory of a row, without its data and its key.
 	keptRowBytes = 700
@@ -284,7 +284,7 @@ func (c *cursor[R]) sideOf(row *R, h hint, query *sqlite3.Stmt) (any, error) {
 	for parameter := range args {
 		column := h.columns[parameter]
 		args[parameter] = valueOf(column)
-		c.sources[column].meet(args[parameter]) // a warning may tell why no row matches
+		c.sources[column].meet(args[parameter]) // an error may tell why no row matches
 	}
 	return selectValue(query, args...)
 }

@@ -60,12 +60,12 @@ func (s *statement) checkWords() error {
 	if first := s.words[0]; first.is("begin", "commit", "end", "rollback") {
 		return s.mistake(first.text, "all statements are one transaction", "leave out begin, commit and rollback")
 	}
-	for i := range s.words {
+	for i := 0; i < len(s.words) && !s.db.cfg.Unchecked; i++ {
 		if err := s.checkKinds(i); err != nil {
 			return err
 		}
 	}
-	return nil
+	return context.Cause(s.ctx)
 }
 
 // checkTableNames refuses a table that would hide a table of the cluster from all later statements.
@@ -122,6 +122,7 @@ func (s *statement) hint(kind, name string) string {
 	case kind == "bad JSON path":
 		return "write '$.items[0].sku'; for all elements, join json_each(data->>'items')"
 	case kind == "malformed JSON":
+		s.isCulprit = isTooDeep
 		return "select the rows with JSON first, as in: where json_valid(value)"
 	case strings.HasSuffix(kind, "may not be modified"):
 		return "SQL only reads the cluster; write to a table of your own"

@@ -85,7 +85,7 @@ func encoded(value any) any {
 
 func readRuns(s *statement, chosen selection) iter.Seq2[client.Run, error] {
 	if s.withViews.has("open", `"open"`) {
-		s.warn(warnings.SQLNullValue, "runs.open is always null; edri workflow show lists the open work of a run")
+		s.warn(warnings.SQLUnknownName, "runs.open is always null; edri workflow show lists the open work of a run")
 	}
 	var parts []string
 	for _, c := range chosen.conditions {
@@ -105,12 +105,5 @@ func readRuns(s *statement, chosen selection) iter.Seq2[client.Run, error] {
 		}
 		filter = strings.Join(parts, " and ")
 	}
-	return func(yield func(client.Run, error) bool) {
-		for r, err := range s.db.client.ListRuns(s.ctx, filter, client.ListOptions{Page: runsPerCall, Consistency: client.Linearizable}) {
-			s.warnOfPausedFailure(r)
-			if !yield(r, err) {
-				return
-			}
-		}
-	}
+	return s.db.client.ListRuns(s.ctx, filter, client.ListOptions{Page: runsPerCall, Consistency: client.Linearizable})
 }

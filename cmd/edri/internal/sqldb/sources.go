@@ -49,7 +49,6 @@ func (s *statement) analyze(sql string) (string, error) {
 	}
 	s.sources = sources{live: map[string]*source{}, stored: map[[3]int]*storedColumn{}, computed: map[*flow.Origin]*source{}}
 	s.withViews = s.wordsWithViews()
-	s.walksJSON = s.withViews.has("json_each", "json_tree")
 	sql, s.uses = s.collate(sql, s.usesOf(code))
 	for _, c := range s.uses.Comparisons {
 		s.watch(c.Left, c.Right)
@@ -57,8 +56,16 @@ func (s *statement) analyze(sql string) (string, error) {
 		s.noteConstants(c, c.Right, c.Left)
 	}
 	for _, call := range s.uses.Calls {
-		if isJudged(call.Name) || isPattern(call.Name) || call.Name == "length" || call.Name == "sum" && s.withViews.has("/", "%", "cast") {
+		if isJudged(call.Name) || isPattern(call.Name) || call.Name == "length" || call.Name == "sum" || call.Name == "avg" {
 			s.watch(call.Args...)
+		}
+		for _, in := range slices.Concat(call.Args...) {
+			if isPattern(call.Name) && s.observed(in.Origin) != nil {
+				s.observed(in.Origin).matched = true
+			}
+			if call.Name == "typeof" && s.observed(in.Origin) != nil {
+				s.observed(in.Origin).typeTested = true
+			}
 		}
 	}
 	s.watch(s.uses.Rows...)
@@ -75,7 +82,7 @@ func (s *statement) usesOf(code []flow.Instruction) flow.Uses {
 func (s *statement) wordsWithViews() tokens {
 	words := slices.Clone(s.words)
 	views, _ := s.db.query(`select name, sql from sqlite_schema where type = 'view'
-		union all select name, sql from sqlite_temp_schema where type = 'view'`) // only warnings depend on it
+		union all select name, sql from sqlite_temp_schema where type = 'view'`) // only checks depend on it
 	for {
 		i := slices.IndexFunc(views, func(view []string) bool { return words.readsTable(view[0]) })
 		if i < 0 {
@@ -175,6 +182,9 @@ func (s *statement) examplesOf(o flow.Operand) (list []example) {
 	forms := map[form]bool{}
 	for _, in := range o {
 		for _, e := range s.sourceOf(in.Origin).examples {
+			if e.mayBeLeftOut() {
+				continue
+			}
 			e = e.converted(in.Affinity)
 			if len(list) < maxForms || !e.from.constant || !forms[e.form] {
 				forms[e.form] = true
@@ -185,7 +195,7 @@ func (s *statement) examplesOf(o flow.Operand) (list []example) {
 	return list
 }
 
-// feed gives the first column of a query to a source. Only warnings depend on it, so a failed query gives nothing.
+// feed gives the first column of a query to a source. Only checks depend on it, so a failed query gives nothing.
 func (db *DB) feed(to *source, sql string, args ...example) {
 	stmt, _, err := db.conn.Prepare(sql)
 	if err != nil {

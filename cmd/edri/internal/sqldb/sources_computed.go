@@ -27,7 +27,7 @@ var (
 // jsonEachValue is the index of the column value of json_each.
 const jsonEachValue = 1
 
-// isJudged reports whether a warning may depend on the arguments of a function.
+// isJudged reports whether a check may depend on the arguments of a function.
 func isJudged(name string) bool {
 	return slices.Contains(dateFunctions, name) || slices.Contains(textFunctions, name) || slices.Contains(arithmetic, name)
 }
@@ -57,7 +57,6 @@ func (s *statement) compute(o *flow.Origin, to *source) {
 		invent(strconv.Quote(o.Name), int64(2), int64(10))
 	case slices.Contains(decimalFunctions, o.Name):
 		invent(o.Name, "2", "10")
-	case o.Name == "->" && s.ordersJSON:
 	case strings.HasPrefix(o.Name, "substr") && slices.ContainsFunc(o.Args[1:], varies): // the examples would not fit each other
 	case isJudged(o.Name):
 		for _, args := range s.exampleCalls(o) {

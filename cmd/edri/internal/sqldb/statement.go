@@ -9,12 +9,14 @@ import (
 
 	"github.com/ncruces/go-sqlite3"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
-// Output gets the result of each statement that has columns. End is not called for an incomplete result.
+// Output gets the result of each statement that has columns. End is called only if the result is complete, and has
+// passed the checks.
 type Output interface {
 	Begin(columns []Column) error
 	// Row gets values of the types int64, float64, string and []byte, or nil. The slice is valid during the call.
@@ -40,12 +42,9 @@ type statement struct {
 	// fail ends the statement with an error. SQLite would keep only the error's text, and lets no collation fail.
 	fail context.CancelCauseFunc
 
-	reporter   warnings.Reporter
-	ordersJSON bool // the statement orders the JSON text that -> returns, and has been warned of that
-	reads      int  // of the cluster's tables
-	paths      map[string]*jsonPath
-	// walksJSON is true if the statement or one of its views has json_each or json_tree.
-	walksJSON bool
+	reporter warnings.Reporter
+	reads    int // of the cluster's tables
+	paths    map[string]*jsonPath
 	// withViews has the tokens of the statement and of its views.
 	withViews tokens
 	uses      flow.Uses
@@ -64,8 +63,9 @@ type statement struct {
 	unfinished int
 
 	searches []*search
-
-	julian julianClocks
+	// queries has the first reads of events, and isCulprit recognizes the data of the event that has failed the statement.
+	queries   []client.Query
+	isCulprit func(data []byte) bool
 
 	keyQueries []keyQuery     // by the numbers in the hints
 	repeated   map[string]any // each is a *repeatedRead
@@ -90,10 +90,8 @@ func (db *DB) execute(ctx context.Context, script string, words tokens, out Outp
 		return nil
 	}
 	if err := s.run(out); err != nil {
-		return s.explain(err)
+		return s.nameEvent(ctx, s.explain(err))
 	}
-	s.warnOfWheres()
-	s.warnOfPaths()
 	return nil
 }
 
@@ -121,7 +119,7 @@ func (s *statement) run(out Output) (err error) {
 	if err != nil {
 		return err
 	}
-	s.warnOfHiddenAliases()
+	s.checkHiddenAliases()
 	sql, err = s.analyze(sql)
 	if err != nil {
 		return err
@@ -148,7 +146,17 @@ func (s *statement) run(out Output) (err error) {
 		return err
 	}
 	s.readStoredColumns(stmt.Status(sqlite3.STMTSTATUS_VM_STEP, false))
-	s.warnOfValues()
+	s.checkWheres()
+	s.checkPaths()
+	s.checkValues()
+	if s.ctx.Err() != nil {
+		return context.Cause(s.ctx)
+	}
+	if len(columns) > 0 {
+		if err := out.End(); err != nil {
+			return err
+		}
+	}
 	if !s.words.writes() {
 		return nil
 	}
@@ -192,7 +200,7 @@ func (s *statement) copyRows(stmt *sqlite3.Stmt, columns []Column, out Output) e
 			return err
 		}
 	}
-	return out.End()
+	return nil
 }
 
 func (s *statement) step(stmt *sqlite3.Stmt) (more bool, err error) {
@@ -205,5 +213,7 @@ func (s *statement) step(stmt *sqlite3.Stmt) (more bool, err error) {
 
 // warn gives the first warning of each format.
 func (s *statement) warn(w warnings.Warning, format string, args ...any) {
-	s.reporter.Once(format).Warn(w, fmt.Sprintf(format, args...))
+	if s.ctx.Err() == nil {
+		s.reporter.Once(format).Warn(w, fmt.Sprintf(format, args...))
+	}
 }

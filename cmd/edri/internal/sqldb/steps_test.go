@@ -77,7 +77,7 @@ func TestTheCallersOwnStepsHideTheTable(t *testing.T) {
 	}
 	f.want(`select columns from (`+ListTables+`) where "table" = 'steps'`, "n")
 	f.want(`drop table steps; drop view if exists main."Steps"; create view steps as select data from events; select data->>'n' from steps`, "7")
-	f.wantWarning("select 1 from steps where data = 7", "has JSON text")
+	f.wantRefusal("select 1 from steps where data = 7", "has JSON text")
 	f.want("drop view if exists steps; select count(*) from steps", "0")
 	f.want("create table if not exists steps(n); create index if not exists i on steps(n); alter table steps rename to old; alter table old rename to steps")
 }

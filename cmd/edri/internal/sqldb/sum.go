@@ -4,14 +4,10 @@ import (
 	"errors"
 	"math"
 	"math/big"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/ncruces/go-sqlite3"
-
-	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // registerSum replaces sum, with which 0.1 and 0.2 give 0.30000000000000004, and avg.
@@ -42,8 +38,8 @@ type sum struct {
 	integers   big.Int
 	millionths big.Int // of the floats with few digits, which are faster to add this way
 	fractions  big.Rat // the other floats
-	// These count the values in the window. A long float is the result of a division or the like, so it is rounded already.
-	values, floats, longFloats int64
+	// These count the values in the window.
+	values, floats int64
 }
 
 var _ sqlite3.WindowFunction = (*sum)(nil)
@@ -59,7 +55,10 @@ func (s *sum) add(value sqlite3.Value, sign int64) {
 		return
 	}
 	s.values += sign
-	isLongText := value.Type() == sqlite3.TEXT && len(value.RawText()) > floatDigits+1
+	var text string
+	if value.Type() == sqlite3.TEXT {
+		text = value.Text() // NumericType converts the value
+	}
 	switch value.NumericType() {
 	case sqlite3.INTEGER:
 		n := big.NewInt(value.Int64())
@@ -69,15 +68,15 @@ func (s *sum) add(value sqlite3.Value, sign int64) {
 		s.integers.Add(&s.integers, n)
 		return
 	case sqlite3.FLOAT:
-		if isLongText {
-			s.statement.warn(warnings.SQLRoundedNumber, "%s rounds numbers that are texts to %d digits; decimal_sum keeps all digits", s.name, floatDigits)
+		if _, exact := parseFloat(strings.TrimSpace(text)); len(text) > floatDigits+1 && !exact {
+			s.statement.refuse("%s would round %.40q; decimal_sum keeps all digits", s.name, text)
 		}
 	default:
-		s.statement.warn(warnings.SQLMixedTypes, "%s counts %.40q as %v, because it is not a number", s.name, value.Text(), value.Float())
+		s.statement.refuseWord(s.name, s.statement.argumentOf(s.name, value.Text()))
 	}
 	f := value.Float()
 	if math.IsInf(f, 0) {
-		s.refuse()
+		s.overflow()
 		return
 	}
 	s.floats += sign
@@ -86,11 +85,7 @@ func (s *sum) add(value sqlite3.Value, sign int64) {
 		s.millionths.Add(&s.millionths, big.NewInt(sign*int64(millionths)))
 		return
 	}
-	decimal, digits := decimalOf(f * float64(sign))
-	s.fractions.Add(&s.fractions, decimal)
-	if digits > floatDigits {
-		s.longFloats += sign
-	}
+	s.fractions.Add(&s.fractions, decimalOf(f*float64(sign)))
 }
 
 // Value returns the sum.
@@ -100,39 +95,15 @@ func (s *sum) Value(ctx sqlite3.Context) {
 	case s.floats == 0 && s.integers.IsInt64():
 		ctx.ResultInt64(s.integers.Int64())
 	case s.floats == 0:
-		s.refuse()
+		s.overflow()
 	default:
-		exact := s.exact()
-		f, _ := exact.Float64()
+		f, _ := s.exact().Float64()
 		if math.IsInf(f, 0) {
-			s.refuse()
+			s.overflow()
 			return
-		}
-		shown, digits := decimalOf(f)
-		if s.longFloats > 0 && digits > floatDigits && s.statement.sumsProducts() {
-			s.statement.warn(warnings.SQLRoundedNumber, "* rounds fractions, so the last digits of the sum %v may be wrong; decimal_sum(decimal_mul(a, b)) is exact", f)
-		}
-		if s.longFloats == 0 && shown.Cmp(exact) != 0 {
-			s.statement.warn(warnings.SQLRoundedNumber, "a sum was rounded to %v; decimal_sum keeps all digits", f)
 		}
 		ctx.ResultFloat(f)
 	}
-}
-
-// sumsProducts reports whether a product reaches a sum, also through an alias or a view.
-func (s *statement) sumsProducts() bool {
-	seen := map[*flow.Origin]bool{} // ends the cycle of a recursive query
-	var hasProduct func(flow.Input) bool
-	hasProduct = func(in flow.Input) bool {
-		if in.Kind != flow.Call || seen[in.Origin] {
-			return false
-		}
-		seen[in.Origin] = true
-		return in.Name == "*" || slices.ContainsFunc(slices.Concat(in.Args...), hasProduct)
-	}
-	return slices.ContainsFunc(s.uses.Calls, func(call *flow.Origin) bool {
-		return call.Name == "sum" && hasProduct(flow.Input{Origin: call})
-	})
 }
 
 func (s *sum) exact() *big.Rat {
@@ -141,13 +112,12 @@ func (s *sum) exact() *big.Rat {
 	return total.Add(total, &s.fractions)
 }
 
-func (s *sum) refuse() {
+func (s *sum) overflow() {
 	s.statement.fail(s.statement.mistake(s.name, "the sum is too large for SQLite", "decimal_sum keeps all digits, and total rounds"))
 }
 
-// decimalOf returns the shortest decimal number that gives a finite float, and the number of its digits.
-func decimalOf(f float64) (decimal *big.Rat, digits int) {
-	text := strconv.FormatFloat(f, 'e', -1, 64)
-	decimal, _ = new(big.Rat).SetString(text)
-	return decimal, max(strings.IndexByte(strings.TrimPrefix(text, "-"), 'e')-1, 1)
+// decimalOf returns the shortest decimal number that gives a finite float.
+func decimalOf(f float64) *big.Rat {
+	decimal, _ := new(big.Rat).SetString(strconv.FormatFloat(f, 'e', -1, 64))
+	return decimal
 }

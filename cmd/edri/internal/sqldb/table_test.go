@@ -52,7 +52,7 @@ func TestTheNodeSelectsTheRows(t *testing.T) {
 }
 
 func TestAPositionIsLessThanATextThatOnlyGoReadsAsANumber(t *testing.T) {
-	f := setup(t, Config{})
+	f := setup(t, Config{Unchecked: true})
 	f.add("s", "t", "{}")
 	for _, text := range []string{"0_0", "0x0p0", "-inf", "nan"} {
 		if err := f.run("select 1 from events where stream = 's' and position < '" + text + "'"); err != nil || len(f.rows) != 1 {
@@ -95,7 +95,7 @@ func (g generator) condition(columns []string, depth int) string {
 
 func TestRandomStatementsGiveTheRowsOfPlainTables(t *testing.T) {
 	slow.Test(t)
-	f := setup(t, Config{})
+	f := setup(t, Config{Unchecked: true})
 	f.fill()
 	f.want(`create table copy_events as select * from events; create table copy_keys as select * from keys;
 		create table copy_runs as select * from runs; create table copy_filtered as select * from events where data->>'n' > 2`)

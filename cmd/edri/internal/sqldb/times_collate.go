@@ -11,7 +11,7 @@ import (
 // SQLite takes a comparison's collation from its left column. A copy of a time column has none, and neither has
 // max(time). So the statement gets "collate" before each operator that would compare such a time as text.
 
-// maxTrials bounds the operators that are tried in one statement. Further comparisons get a warning if they go wrong.
+// maxTrials bounds the operators that are tried in one statement. Further comparisons are refused if they go wrong.
 const maxTrials = 200
 
 const collateClause = " collate " + timeOrTextCollation + " "

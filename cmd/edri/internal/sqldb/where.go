@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
-// maxSearches bounds the wheres of which a statement warns. A join may compute one for each row.
+// maxSearches bounds the wheres that a statement checks. A join may compute one for each row.
 const maxSearches = 16
 
 // search adds up the reads of events('…') with one where.
@@ -17,12 +17,10 @@ type search struct {
 	text     string
 	where    *filter.Where
 	findings filter.Findings
-	reads    int
-	stopped  bool     // SQLite has ended a read early
-	warnings []string // the node's, about one read
+	stopped  bool // SQLite has ended a read early
 }
 
-// addSearch checks a where that the user has written. Only such a where gets warnings.
+// addSearch checks a where that the user has written. Only such a where can be refused.
 func (s *statement) addSearch(text string) error {
 	where, err := filter.ParseWhere(text, time.Now())
 	if where != nil && s.searchOf(text) == nil && len(s.searches) < maxSearches {
@@ -42,29 +40,29 @@ func (s *statement) searchOf(text string) *search {
 
 // watchWhere collects the findings of a read. Call ended before the reader is closed.
 func (s *statement) watchWhere(q client.Query, r *client.Reader) (ended func(whole bool)) {
+	r.OnWhereWarnings(func([]string) {}) // checkWheres judges all reads together
 	watched := s.searchOf(q.Where)
 	isProbe := q.Limit != 0
 	if watched == nil || isProbe {
-		r.OnWhereWarnings(func([]string) {})
 		return func(bool) {}
 	}
-	r.OnWhereWarnings(func(found []string) { watched.warnings = found })
 	return func(whole bool) {
 		findings, _ := watched.where.FindingsAt(r.Cursor()) // the findings of a newer node may be unreadable
 		watched.findings.Add(findings)
-		watched.reads++
 		watched.stopped = watched.stopped || !whole
 	}
 }
 
-func (s *statement) warnOfWheres() {
+func (s *statement) checkWheres() {
 	continues := s.unseen > 0 // a read model's earlier events may have had the paths
 	for _, watched := range s.searches {
-		if watched.reads > 1 || watched.warnings == nil || continues {
-			watched.warnings = watched.where.Warnings(&watched.findings, !watched.stopped && !continues, s.encodedEvent)
+		sawAll := !watched.stopped && !continues
+		if err := watched.where.Refusal(&watched.findings, sawAll, s.encodedEvent); err != nil && !s.db.cfg.Unchecked {
+			s.fail(s.mistake(watched.text, event.AsError(err).Message, ""))
+			return
 		}
-		for _, warning := range watched.warnings {
-			s.reporter.Warn(warnings.DoubtfulWhere, warning)
+		for _, warning := range watched.where.Warnings(&watched.findings, sawAll, s.encodedEvent) {
+			s.reporter.Warn(warnings.UnmatchedField, warning)
 		}
 	}
 }

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // zone is the time zone of a database's days and hours. A text without an offset shows this zone's clock, and so do the
@@ -78,12 +76,12 @@ func hasOffset(text string) bool {
 
 var quotedClock = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"\d{4}-\d\d-\d\d([ Tt][\d:.]+)?"`) })
 
-// warnOfFilterZone judges the argument of events('…') or runs('…'). The node evaluates it, and knows only UTC.
-func (s *statement) warnOfFilterZone(filter string) {
+// checkFilterZone judges the argument of events('…') or runs('…'). The node evaluates it, and knows only UTC.
+func (s *statement) checkFilterZone(filter string) {
 	if s.db.zone.isUTC() || filter == "" {
 		return
 	}
 	if clock := quotedClock().FindString(filter); clock != "" {
-		s.warn(warnings.SQLTimeZone, "the node reads %s in the filter as UTC, and not in the zone %s; add the offset, or compare the time in SQL", clock, s.db.zone)
+		s.refuse("the node reads %s in the filter as UTC, and not in the zone %s; add the offset, or compare the time in SQL", clock, s.db.zone)
 	}
 }

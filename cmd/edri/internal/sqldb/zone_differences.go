@@ -3,9 +3,6 @@ package sqldb
 import (
 	"slices"
 	"time"
-
-	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // Two times are as far apart as the time that has passed, and two dates are whole days apart. When the clocks change,
@@ -86,37 +83,4 @@ func onOneClock(a, b *reading) (first, second []any) {
 		return a.args, b.args
 	}
 	return []any{t.Add(offset).Format(timeLayout)}, []any{u.Add(offset).Format(timeLayout)}
-}
-
-// julianClocks describes the times of the calls of julianday that are not a part of such a difference.
-type julianClocks struct {
-	offsets []time.Duration
-	repeat  bool // one time is in the second pass of an hour
-}
-
-func (j *julianClocks) meet(r *reading) {
-	if r.isDay {
-		return
-	}
-	if t, ok := r.moment(); ok {
-		j.repeat = j.repeat || r.zone.suffixAt(t) != ""
-		if offset := r.zone.offsetAt(t); !slices.Contains(j.offsets, offset) {
-			j.offsets = append(j.offsets, offset)
-		}
-	}
-}
-
-// warnOfJulianClocks judges these calls. A change of the clocks spoils their distances, but their order only in a repeated hour.
-func (s *statement) warnOfJulianClocks() {
-	measured := slices.Concat(s.uses.Rows...) // a later statement may compute with them
-	for _, call := range s.uses.Calls {
-		if slices.Contains(arithmetic, call.Name) || call.Name == "sum" || call.Name == "avg" {
-			measured = append(measured, slices.Concat(call.Args...)...)
-		}
-	}
-	isJulian := func(in flow.Input) bool { return in.Name == "julianday" }
-	if len(s.julian.offsets) > 1 && (s.julian.repeat || slices.ContainsFunc(measured, isJulian)) {
-		s.warn(warnings.SQLOtherMeaning, "julianday counts on the clock of %s, which changes between these times; "+
-			"write julianday(b) - julianday(a) or unixepoch(x) for the time that has passed, or julianday(date(x)) for days", s.db.zone)
-	}
 }

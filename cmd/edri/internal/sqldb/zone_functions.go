@@ -95,9 +95,6 @@ func (c *calendar) evaluate(name string, args []any, s *statement) any {
 	if name == "unixepoch" {
 		return c.call(name, r.inUTC()...)
 	}
-	if name == "julianday" {
-		s.julian.meet(r)
-	}
 	result := c.call(name, slices.Concat(r.args, r.precision)...)
 	if text, ok := result.(string); ok && name == "datetime" && r.isExact() {
 		return text + r.zone.suffixAt(r.exact)

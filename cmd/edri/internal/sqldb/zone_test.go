@@ -64,16 +64,16 @@ func TestEachDateFunctionUsesTheZone(t *testing.T) {
 		f.want("select "+expression, want)
 	}
 	f.want(fmt.Sprintf("select unixepoch() - %d between 0 and 3600", time.Now().Unix()), "1")
-	f.wantWarning("select date('2026-03-01T10:00Z', '-1 week')", "gives null")
-	f.wantWarning("select unixepoch('1.3.2026')", "gives null")
+	f.wantRefusal("select date('2026-03-01T10:00Z', '-1 week')", "gives null")
+	f.wantRefusal("select unixepoch('1.3.2026')", "gives null")
 }
 
 // A zone with the offset of UTC takes the way of any other zone, and must give the results of SQLite's own functions.
 func TestTheZonesDateFunctionsAcceptWhatSQLiteAccepts(t *testing.T) {
 	slow.Test(t)
-	own := setup(t, Config{Zone: time.UTC})
+	own := setup(t, Config{Unchecked: true, Zone: time.UTC})
 	replaced := &fixture{t: t}
-	replaced.connect(own.url, Config{Zone: time.FixedZone("zero", 0)})
+	replaced.connect(own.url, Config{Unchecked: true, Zone: time.FixedZone("zero", 0)})
 	g := generator{rand.New(rand.NewPCG(1, 2))}
 	value := func() string {
 		return g.pick("'2026-01-31'", "'2024-02-29 23:59:59.9996'", "'2026-03-01T00:30+01:00'", "'2026-03-01 10:00:00.25 Z '", "'10:00'", "'10:00-02:00'",
@@ -110,8 +110,8 @@ func TestTimeColumnsShowAndCompareInTheZone(t *testing.T) {
 		}
 	}
 	f.want("select count(*) from events where stamp between datetime('now', '-30 minutes') and datetime('now', '+30 minutes')", "3")
-	f.wantWarning("select 1 from events where data->>'at' >= '2026-03-01'", "another form")
-	f.wantWarning(`select 1 from events('time >= "2026-03-01"')`, "as UTC")
+	f.wantRefusal("select 1 from events where data->>'at' >= '2026-03-01'", "another form")
+	f.wantRefusal(`select 1 from events('time >= "2026-03-01"')`, "as UTC")
 	f.want(`select count(*) from events('time >= "2026-03-01 00:00+01:00"')`, "2")
 }
 
@@ -129,7 +129,7 @@ func TestATimeInTheRepeatedHourHidesNoOtherTimeWithItsOffset(t *testing.T) {
 	f := setup(t, inZone("Europe/Berlin"))
 	f.add("a", "t", `{"at":"2026-10-25 02:15:00+01:00","due":"2026-07-02"}`)
 	f.add("a", "t", `{"at":"2026-07-01 23:30:00+01:00","due":"2026-07-02"}`) // 2 July in Berlin
-	f.wantWarning("select count(*) from events where data->>'at' >= data->>'due'", "another form")
+	f.wantRefusal("select count(*) from events where data->>'at' >= data->>'due'", "another form")
 }
 
 func TestTimesCompareAndSortAsMomentsInTheRepeatedHour(t *testing.T) {
@@ -182,10 +182,8 @@ func TestADifferenceOfTimesIsTheTimeThatHasPassed(t *testing.T) {
 	f.want("create table d(start, hours as ("+hours+")); insert into d values ('2026-10-25 00:00'); select hours from d", "25")
 	f.want("values ("+strings.Replace(hours, "start", "'2026-10-25 00:00'", 1)+")", "25")
 	f.want("select max(julianday(date(_time))) - min(julianday(date(_time))) from events", "0")
-	f.wantWarning("select 1 from events order by julianday(_time)", "counts on the clock")
 	f.addAt("2026-12-01T12:00:00Z")
 	f.want("select position from events where position != 2 order by julianday(_time)", "1", "3")
-	f.wantWarning("select max(julianday(_time)) - min(julianday(_time)) from events where position != 2", "counts on the clock")
 }
 
 func TestAZoneChangesNoNameAndNoOtherCollation(t *testing.T) {
@@ -230,10 +228,10 @@ func TestADayThatAnOffsetChangesWarnsWithoutAZone(t *testing.T) {
 	} {
 		question := "select " + use + " from t"
 		for _, script := range disguises("data->>'early'", question) {
-			f.wantWarning(script, "add --zone")
+			f.wantRefusal(script, "add --zone")
 			chosen.want(script, f.rows...)
 		}
-		f.wantWarning(disguises("data->>'late'", question)[0], `"2026-02-28 19:00-05:00" from 'late' is on another day`)
+		f.wantRefusal(disguises("data->>'late'", question)[0], `"2026-02-28 19:00-05:00" from 'late' is on another day`)
 		f.want("select count(*) from ("+disguises("data->>'noon'", question)[0]+" group by 1 limit 1)", "1")
 	}
 	f.want("select datetime(data->>'early'), strftime('%s', data->>'early'), date('2026-03-01T00:30+01:00') from events where position = 2",
@@ -256,7 +254,7 @@ func TestOnlyADayThatChangesTheResultWarns(t *testing.T) {
 		for i, use := range uses {
 			script := "select count(" + use + ") > 0 from (select data->>'at' x from events)"
 			if i < c.changed {
-				f.wantWarning(script, "add --zone")
+				f.wantRefusal(script, "add --zone")
 			} else {
 				f.want(script, "1")
 			}

@@ -5,9 +5,9 @@ warnings:
     meaning: The result lacks events that were deleted, or that you may not read.
     remedy: Begin the read after the gap, or keep the events for longer.
 
-  - code: doubtful-where
+  - code: unmatched-field
     in: [go, python, typescript, cli]
-    meaning: A `where` condition may select other events than you mean.
+    meaning: No event had a field that a `where` condition names. Or a tail or an export, which must not stop, has met a later event whose value does not fit the condition.
     remedy: Check the field and the value that the message names.
 
   - code: literal-star

@@ -8,7 +8,6 @@ export type WarningCode =
   | "doubtful-start"
   | "doubtful-subscription"
   | "doubtful-wait"
-  | "doubtful-where"
   | "ignored-effects"
   | "literal-star"
   | "lossy-value"
@@ -21,4 +20,5 @@ export type WarningCode =
   | "step-succeeded-late"
   | "subscription-has-members"
   | "subscription-unreadable"
-  | "traces-off";
+  | "traces-off"
+  | "unmatched-field";

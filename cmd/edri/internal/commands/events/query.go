@@ -42,8 +42,9 @@ b)". A condition may be up to 8 KiB long, and may use up to 8 different field pa
 
 The operators <, <=, > and >= treat a numeric string such as "70.50" as a number when the
 other side is a number. Two strings that both contain times are compared chronologically.
-The command warns about field paths that no event had, about values that could not be
-compared, and about times that count on another day than their own UTC offset shows.`,
+
+The command fails, and prints no event, if the condition misreads a value or misspells a
+path. The error shows a corrected condition. To overrule it, write unchecked(CONDITION).`,
 		Example: `  edri events query --stream order/1
   edri events query --type-prefix order. --since 1d --reverse --limit 10
   edri events query --type order.placed --where 'data.total > 100 and time >= "2026-03-01"'
@@ -74,14 +75,16 @@ func query(ctx context.Context, a *app.App, q client.Query, write func(*output.L
 	}
 	defer c.Close()
 	ctx, answered := a.WaitFirst(ctx, q.Consistency, q.MinPosition)
-	out := output.NewListWriter(a.Stdout, a.Output)
+	held := output.Hold(a.Stdout, q.Where != "") // the last event may show that the where is wrong
+	defer held.Discard()
+	out := output.NewListWriter(held, a.Output)
 	r := c.OpenRead(ctx, q)
 	defer r.Close()
 	r.OnWarning(func(warning string) { a.Warn(warnings.DeletedEvents, warning) })
 	var doubts []string
 	r.OnWhereWarnings(func(list []string) { doubts = list })
-	defer func() { a.Warn(warnings.DoubtfulWhere, doubts...) }() // below the events
-	if q.Where != "" {                                           // a search may take long to find its first event
+	defer func() { a.Warn(warnings.UnmatchedField, doubts...) }() // below the events
+	if q.Where != "" {                                            // a search may take long to find its first event
 		r.OnProgress(func(event.Position) { answered() })
 	}
 	for r.Next() {
@@ -98,7 +101,7 @@ func query(ctx context.Context, a *app.App, q client.Query, write func(*output.L
 		}
 		return app.TooLong(ctx, err)
 	}
-	if err := out.Close(); err != nil {
+	if err := errors.Join(out.Close(), held.Release()); err != nil {
 		return err
 	}
 	if q.Limit > 0 && uint64(out.Count) == q.Limit && r.Cursor() != "" {

@@ -103,6 +103,10 @@ func showLast(ctx context.Context, a *app.App, c *client.Client, q *client.Query
 		end = q.To
 	}
 	if last > 0 && end > 0 {
+		if err := checkWhere(ctx, c, *q, end); err != nil {
+			return false, err
+		}
+		q.LenientWhere = true
 		before := *q
 		before.Reverse, before.To, before.MinPosition = true, end, max(end, q.MinPosition)
 		before.Limit = last
@@ -136,4 +140,20 @@ func showLast(ctx context.Context, a *app.App, c *client.Client, q *client.Query
 	}
 	q.From = end + 1
 	return q.To > 0 && q.To < q.From, nil
+}
+
+// checkWhere lets the node refuse a where before any event is shown. It begins a tail that ends at once.
+func checkWhere(ctx context.Context, c *client.Client, q client.Query, end event.Position) error {
+	if q.Where == "" {
+		return nil
+	}
+	q.From, q.To = end, end
+	r := c.OpenTail(ctx, q)
+	defer r.Close()
+	r.OnWarning(func(string) {})
+	r.OnWhereWarnings(func([]string) {})
+	if !r.Next() && event.CodeOf(r.Err()) == event.CodeInvalid {
+		return r.Err()
+	}
+	return nil // the reads that follow report any other error
 }

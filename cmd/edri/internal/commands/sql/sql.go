@@ -62,9 +62,12 @@ expressions fail if they would have to round a number. If a JSON object has a du
 field name, they return the first value. The functions sum() and avg() add decimals
 exactly. Other arithmetic on fractions uses floats, as does json_each. For arbitrary
 precision, pass the JSON text data->'total' to decimal_sum, decimal_mul or decimal_cmp.
-Integer division drops the remainder: 7 / 2 is 3, but 7 / 2.0 is 3.5. SQLite treats a
-string such as "19.99" as greater than every number, so convert the string with cast(...
-as numeric).
+Integer division drops the remainder: 7 / 2 is 3, but 7 / 2.0 is 3.5. Convert a string such
+as "19.99" with cast(... as numeric) before you compare it with a number.
+
+Checks: a statement fails, and prints no result, if it misreads values. Examples are a word
+in a sum, a string that is compared with a number, times in two formats, and a misspelt
+path. The error shows a corrected expression. With --unchecked, you get SQLite's result.
 
 More functions: median, percentile(x, 95), stddev_samp, stddev_pop, corr, mode, and
 casefold, which removes differences of case, even in non-ASCII letters.
@@ -117,6 +120,7 @@ func Command(a *app.App) *cobra.Command {
 	cmd.Flags().StringVar(&cfg.Path, "db", "", "SQLite file that keeps your own tables; created if missing")
 	cmd.Flags().BoolVar(&cfg.AllowGaps, "allow-gaps", false, "only warn if retention or a purge may have deleted events that a statement asks for")
 	cmd.Flags().StringVar(&zone, "zone", "", "IANA time zone of days and hours, such as Europe/Berlin; default UTC")
+	cmd.Flags().BoolVar(&cfg.Unchecked, "unchecked", false, "print the result even if a statement seems to misread values, and print each row at once")
 	a.AddFailOnWarning(cmd)
 	return cmd
 }
@@ -136,6 +140,7 @@ func parseZone(name, file string) (*time.Location, error) {
 type sqlRunner struct {
 	*app.App
 	db       *sqldb.DB
+	holds    bool             // a result waits until it has passed the checks
 	progress *output.Progress // of the script that runs
 }
 
@@ -145,7 +150,7 @@ func sql(ctx context.Context, a *app.App, cfg sqldb.Config, args []string) error
 		return err
 	}
 	defer c.Close()
-	r := &sqlRunner{App: a}
+	r := &sqlRunner{App: a, holds: !cfg.Unchecked}
 	cfg.Timeout = a.Timeout
 	cfg.Silence = a.Silence()
 	cfg.FailOnWarning = a.FailOnWarning
@@ -199,8 +204,10 @@ func (r *sqlRunner) runScript(ctx context.Context, script string) error {
 	if !isRegularFile(stdout) { // a pipe often ends on the same screen
 		stdout = announcedWriter{stdout, stopProgress}
 	}
-	out := newSQLOutput(stdout, r.Output)
-	err := r.db.Run(ctx, script, out)
+	held := output.Hold(stdout, r.holds)
+	defer held.Discard()
+	out := newSQLOutput(held, r.Output)
+	err := r.db.Run(ctx, script, releasingOutput{out, held})
 	stopProgress()
 	err = cmp.Or(err, out.Flush())
 	if mistake, ok := errors.AsType[*sqldb.Mistake](err); ok {
@@ -208,6 +215,20 @@ func (r *sqlRunner) runScript(ctx context.Context, script string) error {
 		return &cli.UsageError{Err: err}
 	}
 	return err
+}
+
+// releasingOutput prints each result at its end.
+type releasingOutput struct {
+	sqldb.Output
+	held *output.Held
+}
+
+// End implements sqldb.Output.
+func (o releasingOutput) End() error {
+	if err := o.Output.End(); err != nil {
+		return err
+	}
+	return o.held.Release()
 }
 
 func isRegularFile(w io.Writer) bool {

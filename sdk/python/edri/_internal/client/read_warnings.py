@@ -11,4 +11,4 @@ def warn_of_read(name: str, mark: Message) -> None:
     if warning := mark.get("warning"):
         warn("deleted-events", f"read of {name}: {warning}")
     for warning in mark.get("where_warnings", []):
-        warn("doubtful-where", f"read of {name}: {warning}")
+        warn("unmatched-field", f"read of {name}: {warning}")

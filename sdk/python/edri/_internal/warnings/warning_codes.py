@@ -11,7 +11,6 @@ Code = Literal[
     "doubtful-start",
     "doubtful-subscription",
     "doubtful-wait",
-    "doubtful-where",
     "error-field-lost",
     "generator-not-closed",
     "literal-star",
@@ -28,6 +27,7 @@ Code = Literal[
     "step-succeeded-late",
     "subscription-has-members",
     "subscription-unreadable",
+    "unmatched-field",
     "unset-fields",
     "value-changed-later",
 ]
