@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,18 +78,23 @@ func (s *site) finish(language string, rules int) {
 			s.check(err)
 		}
 		s.check(s.clock.Pass(s.ctx, 0))
-		if got, want := s.endOf(story.id), story.end(language, rules); got != want {
+		if got, want := s.endOf(story.id, story.racing(language, rules)), story.end(language, rules); got != want {
 			s.t.Errorf("%s ends with\n\t%s\nwant\n\t%s\nerror: %v", story.id, got, want, err)
 		}
 	}
 }
 
-// endOf describes the latest run with an id, as story does.
-func (s *site) endOf(id string) string {
+// endOf describes the latest run with an id, as story does. It leaves out each racing entry of the ledger once.
+func (s *site) endOf(id string, racing []string) string {
 	var ledger []string
 	for e, err := range s.client.Read(s.ctx, client.Query{Stream: "ledger/" + id, Type: "conform.recorded"}) {
 		s.check(err)
 		ledger = append(ledger, string(e.Data))
+	}
+	for _, entry := range racing {
+		if i := slices.Index(ledger, entry); i >= 0 {
+			ledger = slices.Delete(ledger, i, i+1)
+		}
 	}
 	r := s.run(id)
 	end := string(r.Status)

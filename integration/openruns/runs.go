@@ -25,6 +25,8 @@ type story struct {
 	rules5, rules7 string
 	// rules5In replaces rules5 in the languages whose SDKs have their own behaviour under these rules.
 	rules5In map[string]string
+	// racing5 lists the entries of the ledger that may or may not be made under rules5.
+	racing5 []string
 }
 
 const broken = `{"type": "broken", "final": false}`
@@ -126,6 +128,8 @@ var stories = []story{
 		id: "cancel-with-a-child", workflow: "strands", input: `""`, after: acts(cancel),
 		rules5: `canceled ["a","b","undo"]`, rules7: `canceled ["a","b","undo b","undo a","undo"]`,
 		rules5In: map[string]string{"typescript": `canceled ["a","b","undo b","undo a","undo"]`},
+		// The parent cancels its child without waiting for it, and its end terminates the child's compensations.
+		racing5: []string{`"undo b"`, `"undo a"`},
 	},
 	{
 		id: "cancel-with-an-awaited-child", workflow: "watches", input: `null`, after: acts(cancel),
@@ -190,6 +194,14 @@ func (s story) end(language string, rules int) string {
 		return cmp.Or(s.rules5In[language], s.rules5)
 	}
 	return s.rules7
+}
+
+// racing returns the entries of the ledger that end leaves out.
+func (s story) racing(language string, rules int) []string {
+	if rules == replayrules.HashedIDs && s.rules5In[language] == "" {
+		return s.racing5
+	}
+	return nil
 }
 
 func storiesWith(rules int) []story {
