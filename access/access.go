@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -37,6 +38,8 @@ func (a *Access) StateMachine() core.StateMachine {
 		core.Op(ops.RecordLogin, "record_login", parsePerson, nil, recordLogin).Spares(),
 		core.Op(ops.LockPerson, "lock_person", parsePerson, nil, lockPerson).Spares(),
 		core.Op(ops.RecordAudit, "record_audit", decodeAudit, nil, recordAudit).Spares(),
+		core.Op(ops.BeginSession, "begin_console_session", decodeSession, nil, beginSession).Since(feature.ConsoleSessions).Spares(),
+		core.Op(ops.EndSession, "end_console_session", decodeSession, nil, endSession).Since(feature.ConsoleSessions).Spares(),
 	}}
 }
 
@@ -67,6 +70,7 @@ type known struct {
 	people   map[string]Person
 	tokens   tokens
 	revoked  map[Key]bool
+	sessions map[Key]string    // the secrets, by id
 	meters   map[string]*Meter // of the roles that have a limit
 
 	// rights are those of each principal that has roles, and of anonymous; nil: to be made of the above.
@@ -139,6 +143,9 @@ func (a *Access) opened(v *core.View) error {
 	}
 	for _, k := range revoked {
 		next.revoked[k.Key] = true
+	}
+	if next.sessions, err = readSessions(v); err != nil {
+		return err
 	}
 	next.combine()
 	a.known.Store(next)

@@ -1,4 +1,4 @@
-// Package access is the replicated state machine of roles, tokens and revoked keys.
+// Package access is the replicated state machine of roles, tokens, revoked keys and the console's sessions.
 //
 // The cluster's own operations change it: only nodes propose them, after the API has checked
 // the caller. Each node keeps all rows in memory, since every request needs them. That memory never
@@ -22,6 +22,7 @@
 //	'r' name                 role; the ready-made ones have none
 //	'b' principal            its roles; without a row firstBindings hold
 //	'p' principal            a user of single sign-on: name, groups and lock
+//	's' id                   a session of the console: its secret and principal
 //	't' SHA-256 of a token   name, and when it was made and ends
 //	'x' SHA-256 of a key     revoked key
 //

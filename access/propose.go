@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/redact"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Proposer commits an operation and waits for its result; see consensus.Node.
@@ -126,4 +127,16 @@ func SetLocked(ctx context.Context, p Proposer, principal string, locked bool) e
 		return event.Errorf(event.CodeInvalid, "principal %q is not of the form oidc/NAME; for other principals, use 'edri roles unbind'", principal)
 	}
 	return p.Propose(ctx, ops.LockPerson, Person{Principal: principal, Locked: locked}.encode())
+}
+
+// BeginSession makes a session known to every node.
+func BeginSession(ctx context.Context, p Proposer, s Session) error {
+	body := wire.AppendBytes(nil, 1, s.ID[:])
+	body = wire.AppendBytes(body, 2, s.Principal)
+	return p.Propose(ctx, ops.BeginSession, wire.AppendBytes(body, 3, s.Secret))
+}
+
+// EndSession makes every node forget a session. It may be repeated.
+func EndSession(ctx context.Context, p Proposer, id Key) error {
+	return p.Propose(ctx, ops.EndSession, wire.AppendBytes(nil, 1, id[:]))
 }

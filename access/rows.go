@@ -22,6 +22,7 @@ const (
 	kindToken   kind = 't'
 	kindRevoked kind = 'x'
 	kindPerson  kind = 'p'
+	kindSession kind = 's'
 )
 
 // limits says how many rows of a kind there may be.
@@ -34,6 +35,7 @@ var limits = map[kind]struct {
 	kindToken:   {"tokens", MaxTokens},
 	kindRevoked: {"revoked keys", MaxRevoked},
 	kindPerson:  {"people who are locked out", MaxPeople}, // others make room, see putPerson
+	kindSession: {"sessions of the console", MaxSessions}, // others make room, see beginSession
 }
 
 var errRow = fmt.Errorf("%w: row of the rights", store.ErrCorrupt)

@@ -62,6 +62,9 @@ func HiddenFrom(r *http.Request, object core.Object) func(name string) bool {
 	return auth.CallerOf(r.Context()).Hides(core.Read, object)
 }
 
+// MarkAsConsole marks a request that the console makes for a person, whose refusal says nothing about workers.
+func MarkAsConsole(r *http.Request) { r.Header.Set(auth.ConsoleHeader, "1") }
+
 // IsAnonymous reports whether a request has come over the network without any credential.
 func IsAnonymous(r *http.Request) bool {
 	c := auth.CallerOf(r.Context())

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/api"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
@@ -29,7 +30,7 @@ type visitorKey struct{}
 
 // withConsole adds the console to the API. The console stands before the check of credentials, since it
 // must show its login. Its own calls pass that check, and the API never looks at a cookie.
-func (s *Server) withConsole(api http.Handler) http.Handler {
+func (s *Server) withConsole(next http.Handler) http.Handler {
 	web := &http.Client{Transport: &consoleTransport{s, newMemberTransport(s.dialForConsole)}}
 	cfg := console.Config{Logger: s.logger, Connect: func(token string) (*client.Client, error) {
 		cfg := client.Config{Servers: []string{"https://" + s.cfg.NodeID + memberHost}, HTTPClient: web, GiveUpAfter: consoleGiveUp, Logger: slog.New(slog.DiscardHandler)}
@@ -39,7 +40,7 @@ func (s *Server) withConsole(api http.Handler) http.Handler {
 		}
 		return client.New(cfg)
 	}}
-	cfg.LoggedIn = s.rights.auditConsoleLogin
+	cfg.Sessions = consoleSessions{s.node, s.rights}
 	if s.rights.login != nil {
 		cfg.Issuer = s.rights.login
 	}
@@ -54,9 +55,9 @@ func (s *Server) withConsole(api http.Handler) http.Handler {
 		case r.RemoteAddr == pipeAddress && r.Header.Get(visitorHeader) != "":
 			r = r.WithContext(r.Context()) // a copy
 			r.RemoteAddr = r.Header.Get(visitorHeader)
-			api.ServeHTTP(w, r)
+			next.ServeHTTP(w, r)
 		default:
-			api.ServeHTTP(w, r)
+			next.ServeHTTP(w, r)
 		}
 	})
 }
@@ -73,6 +74,7 @@ func (t *consoleTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	s := t.server
 	id := s.askedMember(r)
 	r = toMember(r, id)
+	api.MarkAsConsole(r)
 	if id == s.node.ServerID() {
 		if visitor, known := r.Context().Value(visitorKey{}).(string); known {
 			r.Header.Set(visitorHeader, visitor)

@@ -42,10 +42,3 @@ func (r *rights) RecordLogin(ctx context.Context, token string) *event.Error {
 	r.auditor.Logger.Warn("an action may be missing from the audit stream", "principal", p.Principal, "type", access.TypeLogin, "reason", err)
 	return nil
 }
-
-// auditConsoleLogin audits a new session of the console, unless its user has no role.
-func (r *rights) auditConsoleLogin(ctx context.Context, principal string) {
-	if granted, _ := r.Of(principal); !granted.Nothing() {
-		r.auditor.Record(consensus.AskedBy(ctx, principal), principal, access.TypeLogin, []byte(`{"via":"console"}`))
-	}
-}

@@ -16,6 +16,10 @@ import (
 // believed.
 const PrincipalHeader = "Edri-Principal"
 
+// ConsoleHeader marks a call that the console makes for a person. If such a call is refused, no alarm says that a worker
+// may lack a permission.
+const ConsoleHeader = "Edri-For-Console"
+
 // Identify puts the caller of each request into the request's context, or refuses the request. refusals may be nil.
 func Identify(rights Rights, refusals *Refusals, next http.Handler) http.Handler {
 	refuse, rechecks := apierror.Refusal(), &rechecks{}
@@ -31,7 +35,9 @@ func Identify(rights Rights, refusals *Refusals, next http.Handler) http.Handler
 			return
 		}
 		c.Refused(err)
-		c.shutOut(err)
+		if r.Header.Get(ConsoleHeader) == "" {
+			c.shutOut(err)
+		}
 		refuse(w, r, err)
 	})
 }

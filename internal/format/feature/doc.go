@@ -290,4 +290,6 @@ const (
 	SharedRequestIDs = 8
 	// DiscardedOutput makes a retry that passes on step results mark the rest of the cut-off history as discarded.
 	DiscardedOutput = 8
+	// ConsoleSessions stores the sessions of the console, so that a logout holds at every node.
+	ConsoleSessions = 8
 )

@@ -175,9 +175,11 @@ const (
 	RecordTunnelCallers = 209
 
 	// Package access. All are the cluster's own.
-	RecordLogin = 224
-	LockPerson  = 225
-	RecordAudit = 226
+	RecordLogin  = 224
+	LockPerson   = 225
+	RecordAudit  = 226
+	BeginSession = 227
+	EndSession   = 228
 )
 
 // OfMachine reports whether a number lies in a range of the state machines.

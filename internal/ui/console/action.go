@@ -158,7 +158,7 @@ func (act action) command(a url.Values) string {
 }
 
 func (h *Handler) serveDialog(w http.ResponseWriter, r *http.Request) {
-	v, end := h.newVisit(r, tokenOf(r), readTimeout)
+	v, end := h.newVisit(r, readTimeout)
 	defer end()
 	act, a, err := v.action(w)
 	d := dialog{Title: act.Label}
@@ -197,7 +197,7 @@ func (h *Handler) renderDialog(act action, d dialog, a url.Values) string {
 
 // serveCommand returns an action's command for what the user has typed so far.
 func (h *Handler) serveCommand(w http.ResponseWriter, r *http.Request) {
-	v, end := h.newVisit(r, tokenOf(r), readTimeout)
+	v, end := h.newVisit(r, readTimeout)
 	defer end()
 	act, a, err := v.action(w)
 	if err != nil {
@@ -227,7 +227,7 @@ func (a answer) write(w http.ResponseWriter, r *http.Request) {
 
 func (h *Handler) serveAction(w http.ResponseWriter, r *http.Request) {
 	// A closed tab must not leave an action half done.
-	v, end := h.newVisit(r.WithContext(context.WithoutCancel(r.Context())), tokenOf(r), actionTimeout)
+	v, end := h.newVisit(r.WithContext(context.WithoutCancel(r.Context())), actionTimeout)
 	defer end()
 	act, a, err := v.action(w)
 	if id := a.Get("once"); err == nil && (id == "" || len(id) > 64) {

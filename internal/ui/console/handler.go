@@ -33,8 +33,8 @@ type Config struct {
 	Connect func(token string) (*client.Client, error)
 	// Issuer lets people log in by OpenID. It goes with Connect. Default: only tokens.
 	Issuer Issuer
-	// LoggedIn is called before a new session begins. It goes with Connect, and may be nil.
-	LoggedIn func(ctx context.Context, principal string)
+	// Sessions makes a logout final. It goes with Connect. Without it, a logout only deletes the cookie.
+	Sessions Sessions
 
 	// Logger gets the console's own faults. Default: none.
 	Logger *slog.Logger
@@ -46,6 +46,16 @@ type Issuer interface {
 	LoginURL(ctx context.Context, redirect, state, verifier string) (string, error)
 	// Exchange returns the token for a code.
 	Exchange(ctx context.Context, redirect, code, verifier string) (token string, err error)
+}
+
+// Sessions keeps a secret for each session, which all nodes know until the session ends.
+type Sessions interface {
+	// Begin returns the secret of a new session.
+	Begin(ctx context.Context, id [32]byte, principal string) (secret string, err error)
+	// Secret fails with the code unauthenticated if the session has ended.
+	Secret(ctx context.Context, id [32]byte) (string, error)
+	// End may be repeated.
+	End(ctx context.Context, id [32]byte) error
 }
 
 // Handler serves the paths that begin with Base. It starts no goroutine that outlives a request.
@@ -73,7 +83,7 @@ func New(cfg Config) *Handler {
 	mux.HandleFunc("GET "+Base+"callback", h.serveShell)
 	mux.HandleFunc("POST "+Base+"login", h.login)
 	mux.HandleFunc("POST "+Base+"openid", h.beginOpenID)
-	mux.HandleFunc("POST "+Base+"logout", logout)
+	mux.HandleFunc("POST "+Base+"logout", h.logout)
 	mux.HandleFunc("GET "+Base+"do/{action}", h.serveDialog)
 	mux.HandleFunc("POST "+Base+"ask/{action}", h.serveDialog) // proxies refuse an address with many arguments
 	mux.HandleFunc("POST "+Base+"do/{action}", h.serveAction)

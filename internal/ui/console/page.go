@@ -64,12 +64,12 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		h.serveShell(w, r)
 		return
 	}
-	v, end := h.newVisit(r, tokenOf(r), readTimeout)
+	v, end := h.newVisit(r, readTimeout)
 	defer end()
 	p, found := pages[r.PathValue("page")]
 	main, err := "", v.identify()
 	if event.CodeOf(err) == event.CodeUnauthenticated && (h.cfg.Connect != nil || errors.Is(err, errNotInvited)) {
-		h.writeLoginPage(w, r, http.StatusUnauthorized, v.token != "")
+		h.writeLoginPage(w, r, http.StatusUnauthorized, h.cfg.Connect != nil && cookieOf(r) != nil)
 		return
 	}
 	if err == nil && !found {
@@ -159,7 +159,7 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 		h.writeProblem(w, r, event.Errorf(event.CodeUnauthenticated, "start a download from its page"))
 		return
 	}
-	v, end := h.newVisit(r, tokenOf(r), 0)
+	v, end := h.newVisit(r, 0)
 	defer end()
 	write, found := downloads[r.PathValue("name")]
 	err := v.identify()

@@ -27,7 +27,10 @@ import (
 //	         separate by port. The script sends it in a header.
 //
 // A request needs both. A browser that opens an address cannot send the ticket, so it gets a page without
-// data, whose script asks again. Nodes keep nothing: a session works at each node, and after a restart.
+// data, whose script asks again.
+//
+// The ticket's key also has a secret that only the cluster knows, see Sessions. A logout deletes that secret, so a copy of
+// both halves neither works afterwards nor reveals the token.
 const (
 	ticketHeader = "Edri-Console-Ticket"
 	cookiePrefix = "edri-console-"
@@ -50,26 +53,40 @@ func cookieName(ticket string) string {
 	return cookiePrefix + hex.EncodeToString(hash[:6])
 }
 
-func cipherOf(key string) cipher.AEAD {
-	hash := sha256.Sum256([]byte(key))
+// sessionID returns the id by which the cluster knows the session of a cookie.
+func sessionID(cookie string) [32]byte { return sha256.Sum256([]byte("session " + cookie)) }
+
+func cipherOf(cookie, secret string) cipher.AEAD {
+	hash := sha256.Sum256([]byte(cookie + secret))
 	block, _ := aes.NewCipher(hash[:]) // the size is valid
 	aead, _ := cipher.NewGCMWithRandomNonce(block)
 	return aead
 }
 
+// cookieOf returns the cookie that belongs to a request's ticket, or nil.
+func cookieOf(r *http.Request) *http.Cookie {
+	cookie, _ := r.Cookie(cookieName(r.Header.Get(ticketHeader)))
+	return cookie
+}
+
 // tokenOf returns the token of a request's session, or "" unless the request has both halves.
-func tokenOf(r *http.Request) string {
-	ticket := r.Header.Get(ticketHeader)
-	cookie, err := r.Cookie(cookieName(ticket))
-	if err != nil {
-		return ""
+func (h *Handler) tokenOf(r *http.Request) (string, error) {
+	cookie, secret := cookieOf(r), ""
+	if cookie == nil {
+		return "", nil
 	}
-	sealed, _ := base64.RawURLEncoding.DecodeString(ticket) // Open refuses a damaged ticket
-	token, err := cipherOf(cookie.Value).Open(nil, nil, sealed, nil)
-	if err != nil {
-		return ""
+	if h.cfg.Sessions != nil {
+		var err error
+		if secret, err = h.cfg.Sessions.Secret(r.Context(), sessionID(cookie.Value)); err != nil {
+			return "", err
+		}
 	}
-	return string(token)
+	sealed, _ := base64.RawURLEncoding.DecodeString(r.Header.Get(ticketHeader)) // Open refuses a damaged ticket
+	token, err := cipherOf(cookie.Value, secret).Open(nil, nil, sealed, nil)
+	if err != nil {
+		return "", nil
+	}
+	return string(token), nil
 }
 
 // lacksTicket reports whether a browser may have a session, and only its script can tell.
@@ -105,32 +122,50 @@ func newCookie(r *http.Request, name, value string) *http.Cookie {
 // login begins a session, and ends the request's earlier one. Its answer is the ticket.
 func (h *Handler) login(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxLoginBytes)
-	token, err := h.admit(r)
+	ctx, cancel := context.WithTimeout(r.Context(), actionTimeout)
+	defer cancel()
+	key, secret := randomText(), ""
+	token, principal, err := h.admit(ctx, r)
+	if err == nil {
+		err = h.endSession(ctx, w, r)
+	}
+	if err == nil && h.cfg.Sessions != nil {
+		secret, err = h.cfg.Sessions.Begin(ctx, sessionID(key), principal)
+	}
 	if err != nil {
 		h.writeProblem(w, r, err)
 		return
 	}
-	key := randomText()
-	ticket := base64.RawURLEncoding.EncodeToString(cipherOf(key).Seal(nil, nil, []byte(token), nil))
-	logout(w, r)
+	ticket := base64.RawURLEncoding.EncodeToString(cipherOf(key, secret).Seal(nil, nil, []byte(token), nil))
 	http.SetCookie(w, newCookie(r, cookieName(ticket), key))
 	w.Header().Set("Content-Type", "text/plain")
 	fmt.Fprint(w, ticket)
 }
 
-// admit returns the token for a new session.
-func (h *Handler) admit(r *http.Request) (token string, err error) {
+// admit returns the token for a new session, and its holder.
+func (h *Handler) admit(ctx context.Context, r *http.Request) (token, principal string, err error) {
 	if h.cfg.Private {
 		if !equalSecrets(r.PostFormValue("code"), h.code) || h.codeUsed.Swap(true) {
-			return "", errNotInvited
+			return "", "", errNotInvited
 		}
-		return h.secret, nil
+		return h.secret, "", nil
 	}
+	if token, err = h.tokenOfLogin(ctx, r); err != nil {
+		return "", "", err
+	}
+	v, end := h.newVisit(r, readTimeout)
+	defer end()
+	if err := v.identifyBy(token); err != nil {
+		return "", "", err
+	}
+	return token, v.user.Principal, nil
+}
+
+// tokenOfLogin returns the token that a person has typed, or that the issuer gives for a code.
+func (h *Handler) tokenOfLogin(ctx context.Context, r *http.Request) (token string, err error) {
 	if err := h.checkLogin(r); err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), actionTimeout)
-	defer cancel()
 	if code := r.PostFormValue("code"); code != "" && h.cfg.Issuer != nil {
 		// Only the tab that began the login has a verifier. A link could bring somebody else's code.
 		verifier := r.PostFormValue("verifier")
@@ -145,14 +180,6 @@ func (h *Handler) admit(r *http.Request) (token string, err error) {
 	}
 	if len(token) > maxTokenBytes {
 		return "", event.TooLarge("token in bytes", int64(len(token)), maxTokenBytes)
-	}
-	v, end := h.newVisit(r, token, readTimeout)
-	defer end()
-	if err := v.identify(); err != nil {
-		return "", err
-	}
-	if h.cfg.LoggedIn != nil {
-		h.cfg.LoggedIn(ctx, v.user.Principal)
 	}
 	return token, nil
 }
@@ -194,11 +221,34 @@ func (h *Handler) beginOpenID(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, url.Values{"address": {address}, "state": {state}, "verifier": {verifier}}.Encode())
 }
 
-// logout deletes the cookie of the request's session.
-func logout(w http.ResponseWriter, r *http.Request) {
-	if old, err := r.Cookie(cookieName(r.Header.Get(ticketHeader))); err == nil {
-		cookie := newCookie(r, old.Name, "")
-		cookie.MaxAge = -1
-		http.SetCookie(w, cookie)
+// logout ends the request's session. If the cluster cannot do that now, the browser keeps the session, so that the
+// person can try again.
+func (h *Handler) logout(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), readTimeout)
+	defer cancel()
+	if err := h.endSession(ctx, w, r); err != nil {
+		h.writeProblem(w, r, event.Errorf(event.CodeUnavailable, "you may still be logged in, so log out again when the cluster has a leader: %s", event.AsError(err).Message))
 	}
+}
+
+// endSession ends the request's session, if it has one, and deletes its cookie.
+func (h *Handler) endSession(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
+	old := cookieOf(r)
+	if old == nil {
+		return nil
+	}
+	if h.cfg.Sessions != nil {
+		id := sessionID(old.Value)
+		_, err := h.cfg.Sessions.Secret(ctx, id) // anybody can send a cookie, and only a real session may cost a commit
+		if err == nil {
+			err = h.cfg.Sessions.End(ctx, id)
+		}
+		if err != nil && event.CodeOf(err) != event.CodeUnauthenticated {
+			return err
+		}
+	}
+	cookie := newCookie(r, old.Name, "")
+	cookie.MaxAge = -1
+	http.SetCookie(w, cookie)
+	return nil
 }

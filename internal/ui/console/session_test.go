@@ -2,12 +2,14 @@ package console_test
 
 import (
 	"context"
+	"crypto/rand"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console"
 )
@@ -67,13 +69,34 @@ func TestAPrivateConsoleAdmitsOneBrowser(t *testing.T) {
 	h.needsBothHalves()
 }
 
-func TestASessionLastsAsLongAsItsToken(t *testing.T) {
+// sessions has the secrets by id.
+type sessions map[[32]byte]string
+
+func (s sessions) Begin(_ context.Context, id [32]byte, _ string) (string, error) {
+	s[id] = rand.Text()
+	return s[id], nil
+}
+
+func (s sessions) Secret(_ context.Context, id [32]byte) (string, error) {
+	if s[id] == "" {
+		return "", event.Errorf(event.CodeUnauthenticated, "ended")
+	}
+	return s[id], nil
+}
+
+func (s sessions) End(_ context.Context, id [32]byte) error {
+	delete(s, id)
+	return nil
+}
+
+func TestASessionEndsWithItsLogoutOrItsToken(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.append("secret", "secret.type", "{}")
 	token := h.token("writer")
-	h.handler = console.New(console.Config{Connect: h.newClient})
+	nodes := console.Config{Connect: h.newClient, Sessions: sessions{}}
+	h.handler = console.New(nodes)
 	h.expect(h.get("events"), http.StatusUnauthorized, "Log in with a token")
 	for _, wrong := range []string{"edri_wrong", "two words", "ü"} {
 		r, _ := h.login("token", wrong)
@@ -85,12 +108,18 @@ func TestASessionLastsAsLongAsItsToken(t *testing.T) {
 		t.Errorf("got the cookie %v", c)
 	}
 	h.needsBothHalves()
-	h.handler = console.New(console.Config{Connect: h.newClient}) // another node, or a restart
+	h.handler = console.New(nodes) // another node, or a restart
 	h.expect(h.get("events"), http.StatusOK, "token/writer")
 	if gone := (&http.Response{Header: h.send(http.MethodPost, "logout", nil).Header}).Cookies(); len(gone) != 1 || gone[0].Name != cookies[0].Name || gone[0].MaxAge >= 0 {
 		t.Errorf("logging out sets %v", gone)
 	}
+	h.expect(h.get("events"), http.StatusUnauthorized, "Your session has ended")
+	h.handler = console.New(console.Config{Connect: h.newClient}) // without the secret, both halves do not reveal the token
+	h.expect(h.get("events"), http.StatusUnauthorized)
 
+	h.handler = console.New(nodes)
+	h.login("token", token)
+	h.expect(h.get("events"), http.StatusOK, "token/writer")
 	list, err := h.client.Access(t.Context())
 	h.must(err)
 	h.must(h.client.DeleteToken(t.Context(), list.Tokens[slices.IndexFunc(list.Tokens, func(t client.TokenInfo) bool { return t.Name == "writer" })]))

@@ -28,7 +28,7 @@ type visit struct {
 	handler *Handler
 	request *http.Request
 	query   url.Values
-	token   string // of the session; empty: none
+	token   string // of the session; empty: none. identify sets it
 	client  *client.Client
 	user    *explain.User // nil until identify succeeds
 	// once is the action's idempotency key. It is the same for all repeats of a click that have the same input.
@@ -47,9 +47,9 @@ type visit struct {
 }
 
 // newVisit returns a visit whose calls end after timeout; 0: never. Call identify next, and end at last.
-func (h *Handler) newVisit(r *http.Request, token string, timeout time.Duration) (v *visit, end func()) {
+func (h *Handler) newVisit(r *http.Request, timeout time.Duration) (v *visit, end func()) {
 	// Lists of streams and counts of runs take no consistency, but must work without a quorum.
-	v = &visit{ctx: priorwrites.Assume(r.Context()), handler: h, request: r, query: withPlainQuantities(r.URL.Query()), token: token}
+	v = &visit{ctx: priorwrites.Assume(r.Context()), handler: h, request: r, query: withPlainQuantities(r.URL.Query())}
 	cancel := func() {}
 	if timeout > 0 {
 		v.ctx, cancel = context.WithTimeout(v.ctx, timeout)
@@ -62,8 +62,18 @@ func (h *Handler) newVisit(r *http.Request, token string, timeout time.Duration)
 	}
 }
 
-// identify gets the visit's client, and asks the cluster for the user's present rights.
-func (v *visit) identify() (err error) {
+// identify finds the request's session, gets the visit's client, and asks the cluster for the user's present rights.
+func (v *visit) identify() error {
+	token, err := v.handler.tokenOf(v.request)
+	if err != nil {
+		return err
+	}
+	return v.identifyBy(token)
+}
+
+// identifyBy is identify for a known token.
+func (v *visit) identifyBy(token string) (err error) {
+	v.token = token
 	cfg := v.handler.cfg
 	switch {
 	case cfg.Private && !equalSecrets(v.token, v.handler.secret):

@@ -427,7 +427,8 @@ async function finishOpenID() {
 
 /** @type {() => Promise<void>} */
 async function logout() {
-  await exchange(base + "logout", new URLSearchParams());
+  const { ok, html } = await exchange(base + "logout", new URLSearchParams());
+  if (!ok) return tell(html);
   for (const name of ["ticket", "openid"]) stored("localStorage", name, null);
   location.assign(base);
 }
