@@ -327,4 +327,17 @@ func (u sceneUser) useAccess() {
 	has(1)
 	u.act("", "token.delete", "Deleted", "retype", "reports")
 	has(0)
+
+	everybodyReads := func() bool {
+		list, err := u.client.Access(u.t.Context())
+		must(u.t, err)
+		return slices.Contains(list.Bindings["anonymous"], "reader")
+	}
+	u.tab.visit("access?prefix=none")
+	u.says(u.tab.act("role.bind", "principal", " anonymous"), "Give the role reader to everybody")
+	if everybodyReads() {
+		u.t.Error("anonymous has the role before the question is answered")
+	}
+	u.says(u.tab.confirm("retype", "anonymous"), "anonymous has the role reader")
+	must(u.t, u.client.UnbindRole(u.t.Context(), "anonymous", "reader"))
 }

@@ -8,10 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func init() {
@@ -23,11 +25,7 @@ func init() {
 		}
 	}
 	addAction(action{
-		Name: "role.bind", Label: "Give a role", Needs: controls, Command: binding("bind"), Ask: askBind,
-		Do: func(v *visit, a url.Values) (outcome, error) {
-			principal := strings.TrimSpace(a.Get("principal"))
-			return outcome{Text: principal + " has the role " + a.Get("role") + "."}, v.client.BindRole(v.ctx, principal, a.Get("role"))
-		},
+		Name: "role.bind", Label: "Give a role", Needs: controls, Command: binding("bind"), Ask: askBind, Do: bindRole,
 	})
 	addAction(action{
 		Name: "role.unbind", Label: "Take away", Destructive: true, Needs: controls, Command: binding("unbind"),
@@ -146,7 +144,21 @@ func loadAccess(v *visit) (any, error) {
 	return p, nil
 }
 
+// toEverybody is the argument of the second dialog, which asks before a role goes to anonymous.
+const toEverybody = "everybody"
+
+func bindRole(v *visit, a url.Values) (outcome, error) {
+	principal := strings.TrimSpace(a.Get("principal"))
+	if principal == access.Anonymous && !a.Has(toEverybody) {
+		return outcome{Next: ask("role.bind", url.Values{"principal": {principal}, "role": {a.Get("role")}, toEverybody: {"1"}})}, nil
+	}
+	return outcome{Text: principal + " has the role " + a.Get("role") + "."}, v.client.BindRole(v.ctx, principal, a.Get("role"))
+}
+
 func askBind(v *visit, a url.Values) (dialog, error) {
+	if a.Has(toEverybody) {
+		return dialog{Title: "Give the role " + a.Get("role") + " to everybody", Text: explain.AnonymousRole, Harmful: true, Retype: access.Anonymous}, nil
+	}
 	list, err := v.client.Access(v.ctx)
 	choice := field{Name: "role", Label: "Role", Value: "reader"}
 	for _, r := range list.Roles {

@@ -15,6 +15,9 @@ type User struct {
 	rights *access.Rights
 }
 
+// AnonymousRole is the consequence of giving a role to anonymous.
+const AnonymousRole = "Everybody who can reach a node gets the permissions of this role, without any token or certificate."
+
 // WhoAmI asks the cluster who a client is.
 func WhoAmI(ctx context.Context, c *client.Client) (*User, error) {
 	identity, err := c.Identity(ctx)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
+	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/textfile"
@@ -147,15 +147,9 @@ limits, since clients use them to find the leader.`,
 }
 
 func applyRoles(ctx context.Context, a *app.App, path string) error {
-	var text []byte
-	var err error
-	if path == "-" {
-		text, err = io.ReadAll(a.Stdin)
-	} else {
-		text, err = os.ReadFile(path)
-	}
+	text, err := payload.ReadInput(a, "roles", path)
 	if err != nil {
-		return fmt.Errorf("read roles: %w", err)
+		return err
 	}
 	if text, err = textfile.Decode(text); err != nil {
 		return cli.Usagef("roles in %s: %w", path, err)
@@ -307,11 +301,16 @@ func rolesBindCommand(a *app.App) *cobra.Command {
   cert/NAME    a certificate from another authority
   oidc/NAME    an OpenID login
   group/NAME   all members of a group of the OpenID provider; nodes need oidc-groups-claim
-  anonymous    no credential; all other callers also have its roles`,
+  anonymous    no credential; all other callers also have its roles
+
+At a terminal, the command asks before it gives a role to anonymous.`,
 		Example: `  edri roles bind token/billing billing
   edri roles bind client/ann operator`,
 		Args: cobra.ExactArgs(2),
 		RunE: a.Action(func(ctx context.Context, args []string) error {
+			if args[0] == anonymous && !confirmsAnonymous(a) {
+				return errors.New("the role was not given")
+			}
 			return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 				if err := c.BindRole(ctx, args[0], args[1]); err != nil {
 					return err
@@ -320,6 +319,19 @@ func rolesBindCommand(a *app.App) *cobra.Command {
 			})
 		}),
 	}
+}
+
+const anonymous = "anonymous"
+
+// confirmsAnonymous asks a person who sits at a terminal. A script has said what it means.
+func confirmsAnonymous(a *app.App) bool {
+	if keyboard, ok := a.Stdin.(*os.File); !ok || !output.OnTerminal(keyboard) {
+		return true
+	}
+	fmt.Fprintf(a.Stderr, "%s\nType %s to confirm: ", explain.AnonymousRole, anonymous)
+	var answer string
+	_, _ = fmt.Fscanln(a.Stdin, &answer) // no answer means no
+	return answer == anonymous
 }
 
 func rolesUnbindCommand(a *app.App) *cobra.Command {
