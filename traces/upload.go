@@ -17,7 +17,9 @@ import (
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/edri-io/edri/internal/base/timing"
 )
@@ -135,10 +137,35 @@ func (u *uploader) call(ctx context.Context, batch *otlp.TracesData) error {
 	if err == nil {
 		return partialSuccess(answer.Msg.ProtoReflect().GetUnknown())
 	}
-	if code := connect.CodeOf(err); code == connect.CodeUnavailable || code == connect.CodeAborted {
-		return temporary{error: withoutURL(err)}
+	delay, asked := retryDelay(err)
+	switch connect.CodeOf(err) { // the codes that OTLP calls retryable
+	case connect.CodeCanceled, connect.CodeDeadlineExceeded, connect.CodeAborted, connect.CodeOutOfRange, connect.CodeUnavailable, connect.CodeDataLoss:
+		return temporary{withoutURL(err), delay}
+	case connect.CodeResourceExhausted:
+		if asked { // otherwise the batch may be too large for ever
+			return temporary{withoutURL(err), delay}
+		}
 	}
 	return withoutURL(err)
+}
+
+// retryDelay returns the delay that a collector asks for in a google.rpc.RetryInfo.
+func retryDelay(err error) (delay time.Duration, asked bool) {
+	failure, ok := errors.AsType[*connect.Error](err)
+	if !ok {
+		return 0, false
+	}
+	for _, detail := range failure.Details() {
+		if detail.Type() != "google.rpc.RetryInfo" {
+			continue
+		}
+		var field wrapperspb.BytesValue // like a RetryInfo, it has only the field 1
+		var duration durationpb.Duration
+		if proto.Unmarshal(detail.Bytes(), &field) == nil && proto.Unmarshal(field.Value, &duration) == nil {
+			return duration.AsDuration(), true
+		}
+	}
+	return 0, false
 }
 
 func compress(body []byte) []byte {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/spans"
 )
 
 func TestHeadersComeFromASecretAndStayOutOfReasons(t *testing.T) {
@@ -45,4 +46,19 @@ func TestOtherSecretsAndOwnHeadersAreRefusedWithoutAQuote(t *testing.T) {
 			t.Errorf("%q: got %v", text, err)
 		}
 	}
+}
+
+func TestAPushForwardsTheWholeTraceContextOfItsEvent(t *testing.T) {
+	t.Parallel()
+	want := spans.Context{Parent: "00-1234567890abcdef1234567890abcdef-1234567890abcdef-01", State: "ot=th:c,shop=north"}
+	inBubble(t, Config{}, func(w http.ResponseWriter, r *http.Request) {
+		if got := spans.OfHeader(r.Header); got != want {
+			t.Errorf("the push has %+v, want %+v", got, want)
+		}
+	}, func(h *harness) {
+		traced := order
+		want.Set(&traced)
+		h.send(traced)
+		h.want(1, 0)
+	})
 }

@@ -2,6 +2,7 @@ package push
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,13 +111,11 @@ func (m *Member) newRequest(ctx context.Context, d *managers.Delivery, secret cr
 	if len(secret.keys) > 0 {
 		header["Webhook-Signature"] = []string{secret.keys.Sign(id[0], now, body)}
 	}
-	if own := spans.Current(ctx); !own.IsZero() {
-		header[spans.ParentHeader] = []string{own.Parent}
-		if own.State != "" {
-			header[spans.StateHeader] = []string{own.State}
+	if trace := cmp.Or(spans.Current(ctx), spans.OfEvent(&d.Event)); !trace.IsZero() {
+		header[spans.ParentHeader] = []string{trace.Parent}
+		if trace.State != "" {
+			header[spans.StateHeader] = []string{trace.State}
 		}
-	} else if trace, ok := d.Extensions[event.AttrTraceParent]; ok {
-		header["Traceparent"] = []string{cehttp.EncodeHeader(trace.String())}
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, target.Push, bytes.NewReader(body))
 	if err != nil {
