@@ -151,6 +151,19 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 	}
 }
 
+func TestSwitchesHaveTheSpellingsOfYAML(t *testing.T) {
+	t.Parallel()
+	for word, want := range map[string]bool{"False": false, "FALSE": false, "True": true, "TRUE": true} {
+		file := filepath.Join(t.TempDir(), "node.yaml")
+		if err := os.WriteFile(file, []byte("insecure: "+word), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if e, err := Read(Sources{File: file}); err != nil || e.Insecure != want {
+			t.Errorf("%s is not read as %v: %v", word, want, err)
+		}
+	}
+}
+
 func TestDurationsMayHaveDaysAndWeeks(t *testing.T) {
 	t.Parallel()
 	yaml := "session-ttl: 1d12h\nworkers:\n- {name: a, command: [a], filter: {}, max-hold-age: 2w, timeout: 1h}\n"

@@ -19,9 +19,9 @@ import (
 
 func parseBool(s string) (bool, error) {
 	switch s {
-	case "true":
+	case "true", "True", "TRUE": // the spellings of YAML
 		return true, nil
-	case "false":
+	case "false", "False", "FALSE":
 		return false, nil
 	}
 	return false, fmt.Errorf("%q is neither true nor false", s)

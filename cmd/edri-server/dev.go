@@ -60,7 +60,7 @@ browser.`,
 			return err
 		}
 		preset["peers"] = "dev=" + preset["raft-listen"]
-		maps.DeleteFunc(flags, func(name, _ string) bool { return name == "listen" || name == "raft-listen" })
+		maps.DeleteFunc(flags, func(name, _ string) bool { return isDevAddress(name) })
 		e, err := server.Load(server.Sources{Flags: flags, LookupEnv: p.devEnv, Preset: preset})
 		if err != nil {
 			return err
@@ -72,15 +72,17 @@ browser.`,
 }
 
 // devEnv looks up only devSettings, so that an environment for a real node does not
-// reach into a trial.
+// reach into a trial. It leaves out the addresses, which devAddresses has already chosen.
 func (p *program) devEnv(variable string) (string, bool) {
 	for _, s := range server.Settings() {
-		if s.Env() == variable && slices.ContainsFunc(devSettings, func(d struct{ name, preset string }) bool { return d.name == s.Name }) {
+		if s.Env() == variable && !isDevAddress(s.Name) && slices.ContainsFunc(devSettings, func(d struct{ name, preset string }) bool { return d.name == s.Name }) {
 			return p.lookupEnv(variable)
 		}
 	}
 	return "", false
 }
+
+func isDevAddress(setting string) bool { return setting == "listen" || setting == "raft-listen" }
 
 // devAddresses puts the node's two addresses into preset. A port of 0 becomes a free port, since
 // the cluster's own records need its number.
