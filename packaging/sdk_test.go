@@ -85,7 +85,7 @@ func TestNewProjectsTakeTheSDKAndTheManualFromDist(t *testing.T) {
 			run(t, t.TempDir(), withoutEdri+`
 				tar --strip-components 1 -xzf `+archiveOf(host)+`
 				bin/edri new shop --language `+language+` --sdk `+inCheckout("dist")+`
-				export PIP_NO_INDEX=1 PIP_FIND_LINKS=`+inCheckout("bin/.sphinx/lib/python3.11/ensurepip/_bundled")+` # for setuptools
+				export PIP_NO_INDEX=1
 				make -C shop test demo
 				cd shop
 				grep -F '`+manual+`/docs' README.md

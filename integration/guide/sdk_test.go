@@ -31,11 +31,11 @@ mkdir app
 cd app
 `
 
-// offlineVenv lets pip build without a registry: the Python of make sphinx includes a wheel of setuptools.
+// offlineVenv gives pip no registry.
 const offlineVenv = `
 "$source/bin/.sphinx/bin/python" -m venv .venv
 . .venv/bin/activate
-export PIP_NO_INDEX=1 PIP_FIND_LINKS="$(python -c 'import ensurepip; print(ensurepip.__path__[0])')/_bundled"
+export PIP_NO_INDEX=1
 `
 
 func TestOneCommandInstallsAnSDKFromACheckoutOrGit(t *testing.T) {

@@ -2,7 +2,6 @@ package sdk_test
 
 import (
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -82,11 +81,7 @@ func newProjectShell(t *testing.T, language string) *harness.Shell {
 	switch language {
 	case "python":
 		harness.SkipUnless(t, "Python 3.9 or later with venv", "python3", "-c", "import ensurepip, ssl, sys; sys.exit(sys.version_info < (3, 9))")
-		wheels, _ := filepath.Glob(harness.InCheckout(t, "bin/.sphinx/lib/python3.*/ensurepip/_bundled/setuptools-*.whl")) // the pattern is valid
-		if len(wheels) == 0 {
-			t.Skip("needs a wheel of setuptools: make sphinx")
-		}
-		s.Env = append(s.Env, "PIP_NO_INDEX=1", "PIP_FIND_LINKS="+filepath.Dir(wheels[0]))
+		s.Env = append(s.Env, "PIP_NO_INDEX=1") // a Python project needs no registry
 	case "typescript":
 		harness.SkipUnless(t, "Node 26 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 26))")
 		s.Env = append(s.Env, "npm_config_prefer_offline=true", "npm_config_audit=false", "npm_config_update_notifier=false")

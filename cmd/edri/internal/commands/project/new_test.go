@@ -14,7 +14,7 @@ import (
 
 const checkout = "../../../../.."
 
-var manifests = map[string]string{"python": "pyproject.toml", "typescript": "package.json", "go": "go.mod"}
+var manifests = map[string]string{"python": "requirements.txt", "typescript": "package.json", "go": "go.mod"}
 
 // created returns the files of a new project.
 func created(t *testing.T, language, from, programs string) map[string]string {
@@ -70,7 +70,7 @@ func TestAProjectIsTheExample(t *testing.T) {
 				t.Errorf("%s differs from the example", name)
 			}
 		}
-		if project[".gitignore"] == "" || !strings.Contains(project[manifests[language]], "my-shop") {
+		if project[".gitignore"] == "" || language != "python" && !strings.Contains(project[manifests[language]], "my-shop") {
 			t.Errorf("%s: .gitignore is missing, or the manifest lacks the project's name", language)
 		}
 	}
@@ -102,11 +102,11 @@ func TestAManifestNamesTheSDKOnlyWithItsAddress(t *testing.T) {
 	own, other, dist := folderWith(t, "go.mod"), folderWith(t, "go.mod"), folderWith(t, wheel, tarball)
 	const git = "ssh://git@git.example.com/edri.git"
 	for _, c := range []struct{ language, from, want string }{
-		{"python", "", `["edri @ file://` + own + `/sdk/python"]`},
-		{"python", other, `["edri @ file://` + other + `/sdk/python"]`},
-		{"python", git, `["edri @ git+` + git + `#subdirectory=sdk/python"]`},
-		{"python", "file:///srv/my edri", `["edri @ git+file://localhost/srv/my%20edri#subdirectory=sdk/python"]`},
-		{"python", dist, `["edri @ file://` + dist + "/" + wheel + `"]`},
+		{"python", "", `edri @ file://` + own + `/sdk/python` + "\n"},
+		{"python", other, `edri @ file://` + other + `/sdk/python` + "\n"},
+		{"python", git, `edri @ git+` + git + `#subdirectory=sdk/python` + "\n"},
+		{"python", "file:///srv/my edri", `edri @ git+file://localhost/srv/my%20edri#subdirectory=sdk/python` + "\n"},
+		{"python", dist, `edri @ file://` + dist + "/" + wheel + "\n"},
 		{"typescript", other, `"edri": "file:` + other + `"`},
 		{"typescript", git, `"edri": "git+` + git + `"`},
 		{"typescript", dist, `"edri": "file:` + dist + "/" + tarball + `"`},
