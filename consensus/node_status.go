@@ -100,7 +100,7 @@ func (n *Node) Status() (Status, error) {
 	if s.Paused {
 		s.Alarms = append(s.Alarms, errPaused.Message)
 	}
-	s.Alarms = append(s.Alarms, health.LossAlarms(n.View)...)
+	s.AddAlarms(health.LossAlarms(n.View)...)
 	s.Scrub, s.WindowAge = n.repair.scrub.status(), n.windowAge()
 	if err := n.Ready(); err != nil {
 		s.NotReady = err.Error()
@@ -212,6 +212,16 @@ func (n *Node) View() *core.View { return n.env.Core.View() }
 // Alarm raises an alarm or updates its description. The first string is the key that identifies the alarm, and the
 // second string is the description. The alarm appears in the log and the status.
 func (n *Node) Alarm(subject, what string) { n.env.Alarms.Raise(subject, what) }
+
+// AddAlarms adds alarms to the status. Anyone may read an alarm that has no Object.
+func (s *Status) AddAlarms(alarms ...core.PrivateAlarm) {
+	for _, alarm := range alarms {
+		if alarm.Object != "" {
+			s.PrivateAlarms[len(s.Alarms)] = alarm
+		}
+		s.Alarms = append(s.Alarms, alarm.Text)
+	}
+}
 
 // PrivateAlarm is like Alarm, but callers need a permission to read the description.
 func (n *Node) PrivateAlarm(subject string, alarm core.PrivateAlarm) {

@@ -9,7 +9,13 @@ type PrivateAlarm struct {
 	Object Object
 	Name   string
 	// Public is the message for callers who may not see Text. It may contain the object's name and counts.
+	// Callers who neither operate the cluster nor have any right on the object get no message.
 	Public string
+}
+
+// AlarmAbout returns an alarm that names an object, and quotes no other data.
+func AlarmAbout(object Object, name, text string) PrivateAlarm {
+	return PrivateAlarm{Text: text, Public: text, Object: object, Name: name}
 }
 
 // Raise raises the alarm at a node. If the node has no PrivateAlarm method, as in tests, it gets only Text.

@@ -122,9 +122,10 @@ func (d *dispatcher) checkHeldBack(now int64) error {
 			continue
 		}
 		told = append(told, heldAlarm+q.Config.Name)
-		d.node.Alarm(told[len(told)-1], fmt.Sprintf(
+		text := fmt.Sprintf(
 			"subscription %q holds back %s behind %s, the first at position %d: redrive or dismiss the dead letters before it reaches max_pending (%d) or retention removes the events",
-			q.Config.Name, event.FormatCount(count, "event"), event.FormatCount(len(q.barriers), "dead letter"), first, q.Config.MaxPending))
+			q.Config.Name, event.FormatCount(count, "event"), event.FormatCount(len(q.barriers), "dead letter"), first, q.Config.MaxPending)
+		core.AlarmAbout(core.Subscriptions, q.Config.Name, text).Raise(d.node, heldAlarm+q.Config.Name)
 	}
 	d.node.ClearAlarms(heldAlarm, told)
 	return nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/router/internal/note"
 )
 
@@ -19,8 +20,9 @@ func (d *dispatcher) alarmRepeated(n note.Repeated) {
 	}
 	name := q.Config.Name
 	d.logger.Warn("a subscription may have repeated the effects of a request", "subscription", name, "position", uint64(n.First), "retry", uint64(n.Retry))
-	d.node.Alarm(repeatedAlarm+name, fmt.Sprintf("subscription %q may have repeated the effects of a request, because it handled a retry "+
-		"without responding; check for duplicate work. The leader's log names all such requests", name))
+	text := fmt.Sprintf("subscription %q may have repeated the effects of a request, because it handled a retry "+
+		"without responding; check for duplicate work. The leader's log names all such requests", name)
+	core.AlarmAbout(core.Subscriptions, name, text).Raise(d.node, repeatedAlarm+name)
 	q.warnings.repeatedUntil = d.node.Now() + int64(repeatedFor)
 }
 

@@ -45,7 +45,7 @@ type linksCollector struct {
 var _ prometheus.Collector = (*linksCollector)(nil)
 
 var (
-	descLinkUp      = gaugeDesc("link_up", "1 if the link to another cluster is connected, and no rejected event blocks it.", "link")
+	descLinkUp      = gaugeDesc("link_up", "1 if the link to another cluster is connected, and no rejected event blocks it. All links that the caller may not read count as one link without a name.", "link")
 	descLinkPaused  = gaugeDesc("link_paused", "1 if the link is paused.", "link")
 	descLinkBehind  = gaugeDesc("link_lag_positions", "Replication lag: number of events in the source cluster from the oldest uncopied event onwards, including events that the link does not select.", "link", "direction")
 	descLinkOldest  = gaugeDesc("link_oldest_event_seconds", "Age of the oldest event that the link has yet to copy, or 0.", "link", "direction")
@@ -62,12 +62,17 @@ func (c *linksCollector) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *linksCollector) Collect(ch chan<- prometheus.Metric) {
-	list, err := c.connector.Stats(c.hides)
+	list, err := c.connector.Stats()
 	if err != nil {
 		ch <- prometheus.NewInvalidMetric(descLinkUp, err)
 		return
 	}
+	var hidden []*edriv1.Link
 	for _, l := range list {
+		if c.hides != nil && c.hides(l.Name) {
+			hidden = append(hidden, l)
+			continue
+		}
 		put := func(d *prometheus.Desc, t prometheus.ValueType, v float64, direction ...string) {
 			ch <- prometheus.MustNewConstMetric(d, t, v, append([]string{l.Name}, direction...)...) // names are ASCII
 		}
@@ -80,4 +85,21 @@ func (c *linksCollector) Collect(ch chan<- prometheus.Metric) {
 			put(descLinkTraffic, prometheus.CounterValue, float64(f.Bytes), direction)
 		}
 	}
+	if len(hidden) > 0 {
+		collectWorstLink(ch, hidden)
+	}
+}
+
+// collectWorstLink reports the links that a caller may not read as one link without a name, so that the alerts still fire.
+func collectWorstLink(ch chan<- prometheus.Metric, links []*edriv1.Link) {
+	up, oldest := true, time.Duration(0)
+	for _, l := range links {
+		if l.State != string(client.LinkPaused) {
+			up = up && l.State == string(client.LinkConnected)
+			oldest = max(oldest, time.Duration(l.Sent.Lag), time.Duration(l.Received.Lag))
+		}
+	}
+	ch <- prometheus.MustNewConstMetric(descLinkUp, prometheus.GaugeValue, oneIf(up), "")
+	ch <- prometheus.MustNewConstMetric(descLinkPaused, prometheus.GaugeValue, 0, "")
+	ch <- prometheus.MustNewConstMetric(descLinkOldest, prometheus.GaugeValue, oldest.Seconds(), "", "")
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect"
 	"go.yaml.in/yaml/v4"
@@ -15,6 +17,8 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -44,6 +48,12 @@ func TestMonitoring(t *testing.T) {
 	check(c.Append(t.Context(), "s", event.ExpectAny, event.Event{ID: "1", Source: "/s", Type: "t"}))
 	s.get(t, "/v1/events?follow=true&from=1&limit=1", isOK) // is not timed
 	s.get(t, "/v1/events?follow=false", isOK)
+	// The SDKs for Python and TypeScript commit with these procedures.
+	for _, path := range []string{"/v1/events", rpcnames.EventsCommitProcedure, rpcnames.CommitsCommitManyProcedure} {
+		answer, err := http.Post(s.URL()+path, "application/json", strings.NewReader("{}"))
+		check(nil, err)
+		check(nil, answer.Body.Close())
+	}
 	check(nil, os.MkdirAll(cfg.DataDir+"/quarantine/data-0", 0o700))
 	lines := []string{
 		`edri_quarantined_items 1`,
@@ -77,15 +87,28 @@ func TestMonitoring(t *testing.T) {
 		}
 	})
 
+	admin, err := c.CreateToken(t.Context(), "admin", time.Time{})
+	check(nil, err)
+	check(nil, c.BindRole(t.Context(), "token/admin", access.Admin))
+	c, err = client.New(client.Config{Servers: []string{s.URL()}, Token: func(context.Context) (string, error) { return admin, nil }})
+	check(nil, err)
+	defer c.Close()
+	check(nil, c.SetRole(t.Context(), documentedRole(t)))
+	check(nil, c.BindRole(t.Context(), access.Anonymous, "monitoring"))
+	check(nil, c.UnbindRole(t.Context(), access.Anonymous, access.Admin))
+	t.Run("each alert fires on the series of the documented role", func(t *testing.T) {
+		slow.Test(t)
+		checkAlertsFire(t, s.get(t, "/metrics", isOK))
+	})
+
 	// From here on the caller may read only the metrics and one subscription.
 	cluster := client.Grant{May: []string{"read"}, Names: map[string][]string{"cluster": {"metrics"}}}
 	billing := client.Grant{May: []string{"read"}, Names: map[string][]string{"subscriptions": {"bill*"}}}
-	check(nil, c.SetRole(t.Context(), client.Role{Name: "monitor", Grants: []client.Grant{cluster, billing}}))
-	check(nil, c.BindRole(t.Context(), access.Anonymous, "monitor"))
-	check(nil, c.UnbindRole(t.Context(), access.Anonymous, access.Admin))
+	check(nil, c.SetRole(t.Context(), client.Role{Name: "monitoring", Grants: []client.Grant{cluster, billing}}))
 	t.Run("a caller sees only the names that it may read", func(t *testing.T) {
 		s.get(t, "/metrics", func(status int, body string) bool {
-			return status == http.StatusOK && strings.Contains(body, `"billing"`) && !strings.Contains(body, "secret")
+			return status == http.StatusOK && strings.Contains(body, `"billing"`) && !strings.Contains(body, "secret") &&
+				strings.Contains(body, `edri_link_up{link=""} 0`)
 		})
 	})
 }

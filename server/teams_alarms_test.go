@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
@@ -174,4 +175,27 @@ func TestRefusedEffectsOfAFetchedEventAreAnAlarmUntilItIsSettled(t *testing.T) {
 	g.awaitAlarm(`effects were refused; token/team lacks the right {may: [append], streams: ["sent"]}`)
 	g.wantAnswer("without the effect", g.do("team", settle), "settled")
 	g.awaitAlarm("")
+}
+
+func TestATeamSeesOnlyTheAlarmsOfItsOwnObjects(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	g.role("watcher", "read cluster status", "read links billing.*")
+	g.role("consumer", "read cluster status", "consume subscriptions billing.*")
+	g.bind(access.Operator, access.Operator)
+	for _, team := range []string{"billing", "shipping"} {
+		for _, object := range []core.Object{core.Links, core.Subscriptions} {
+			name := team + "." + string(object)
+			g.node.PrivateAlarm(name, core.PrivateAlarm{Text: name + " in full", Public: name, Object: object, Name: name})
+		}
+	}
+	for role, want := range map[string]string{
+		"watcher":       "billing.links in full",
+		"consumer":      "billing.subscriptions",
+		access.Operator: "billing.links\nbilling.subscriptions\nshipping.links\nshipping.subscriptions",
+	} {
+		if got := strings.Join(regexp.MustCompile(`(?m)^(billing|shipping).*`).FindAllString(g.alarmsFor(g.as(role)), -1), "\n"); got != want {
+			t.Errorf("%s sees %q, want %q", role, got, want)
+		}
+	}
 }

@@ -1,13 +1,18 @@
 # Alert rules for edri. Each links to its page of docs/incidents, which Prometheus serves if you
 # start it with --web.user-assets=/usr/share/doc/edri/manual.
 # Scrape each cluster as one job whose name begins with "edri".
+#
+# After an outage, a counter can rise before its node's first scrape, and increase() then sees nothing.
+# So the rules on counters also fire for any count of a node that has just started.
 groups:
   - name: edri-cluster
     rules:
+      # Kubernetes drops the targets of pending pods, with all their series. The last line fires for a day after that.
       - alert: EdriNoLeader
         expr: |
           max by (job) (edri_leader) == 0
           or max by (job) (up{job=~"edri.*"}) == 0
+          or (max by (job) (max_over_time(up{job=~"edri.*"}[1d])) unless max by (job) (up{job=~"edri.*"}))
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -15,12 +20,14 @@ groups:
           summary: "No reachable node of {{ $labels.job }} is the leader."
 
       - alert: EdriNodeDown
-        expr: up{job=~"edri.*"} == 0
+        expr: |
+          max by (job, instance) (up{job=~"edri.*"}) == 0
+          or count by (job) (up{job=~"edri.*"}) < max by (job) (edri_members)
         for: 2m
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/unhealthy-node.html"
-          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+          summary: "Prometheus cannot scrape {{ with $labels.instance }}{{ . }}{{ else }}a node{{ end }}."
 
       - alert: EdriNodeNotReady
         expr: edri_ready == 0
@@ -89,7 +96,9 @@ groups:
           summary: "{{ $labels.job }} does not write to its archive. Run edri archive status."
 
       - alert: EdriArchiveGap
-        expr: sum by (job) (increase(edri_archive_gaps_total[1h])) > 0
+        expr: |
+          sum by (job) (increase(edri_archive_gaps_total[1h])) > 0
+          or sum by (job) (edri_archive_gaps_total unless on (job, instance) time() - process_start_time_seconds > 3600) > 0
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/archive.html"
@@ -138,7 +147,7 @@ groups:
       - alert: EdriSlowCommits
         expr: |
           histogram_quantile(0.99, sum by (job, le) (rate(edri_api_stream_commit_seconds_bucket[5m]))) > 0.5
-          or histogram_quantile(0.99, sum by (job, le) (rate(edri_api_request_seconds_bucket{procedure="POST /v1/events"}[5m]))) > 0.5
+          or histogram_quantile(0.99, sum by (job, le) (rate(edri_api_request_seconds_bucket{procedure=~"POST /v1/events|/edri.v1.Events/Commit|/edri.v1.Commits/CommitMany"}[5m]))) > 0.5
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -179,7 +188,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/stopped-link.html"
-          summary: "Link {{ $labels.link }} is not replicating events: it is disconnected, or an error has stopped it."
+          summary: "{{ with $labels.link }}Link {{ . }}{{ else }}A link{{ end }} is not replicating events: it is disconnected, or an error has stopped it."
 
       - alert: EdriLinkLagging
         expr: max by (job, link) (edri_link_oldest_event_seconds) > 900 and max by (job, link) (edri_link_up) == 1
@@ -187,7 +196,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/stopped-link.html"
-          summary: "An event has been waiting to be replicated over link {{ $labels.link }} for over 15 minutes."
+          summary: "An event has been waiting to be replicated over {{ with $labels.link }}link {{ . }}{{ else }}a link{{ end }} for over 15 minutes."
 
   # The part after "or" fires without a name if the scrape does not include the subscription.
   - name: edri-subscriptions
@@ -231,6 +240,7 @@ groups:
         expr: |
           sum by (job, subscription) (increase(edri_subscription_dead_letters_total[15m])) > 0
           or on (job) sum by (job) (increase(edri_router_dead_letters_total[15m])) > 0
+          or on (job) sum by (job) (edri_router_dead_letters_total unless on (job, instance) time() - process_start_time_seconds > 900) > 0
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/dead-letters.html"
@@ -271,7 +281,9 @@ groups:
           summary: "Some workflow runs were paused because of an error, and need an operator."
 
       - alert: EdriSchedulesNotFiring
-        expr: sum by (job) (increase(edri_schedule_failed_total[15m]) + increase(edri_schedule_missed_total[15m])) > 0
+        expr: |
+          sum by (job) (increase(edri_schedule_failed_total[15m]) + increase(edri_schedule_missed_total[15m])) > 0
+          or sum by (job) (edri_schedule_failed_total + edri_schedule_missed_total unless on (job, instance) time() - process_start_time_seconds > 900) > 0
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/failing-runs.html"

@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	raisesAlarm = regexp.MustCompile(`\.(Alarm|PrivateAlarm|Raise|raise)\(|\bcore\.PrivateAlarm\{`)
+	raisesAlarm = regexp.MustCompile(`\.(Alarm|PrivateAlarm|Raise|raise)\(|\bcore\.(PrivateAlarm\{|AlarmAbout\()`)
 	alarmSource = regexp.MustCompile(`<!-- (.+) -->`)
 	placeholder = regexp.MustCompile(`\b[A-Z]+\b|…`)
 )

@@ -238,9 +238,10 @@ func (c *Connector) alarm(list []*links.Link) {
 		if l.Conflicts > 0 {
 			subject := alarmKind + l.Name + " conflicts" // The subject is unique, because link names have no spaces.
 			subjects = append(subjects, subject)
-			c.cfg.Node.Alarm(subject, fmt.Sprintf("link %[1]s has skipped %[2]s whose source and id another event has here; "+
+			text := fmt.Sprintf("link %[1]s has skipped %[2]s whose source and id another event has here; "+
 				"see the stream links/%[1]s, give each site its own sources, then pause and resume the link to end this alarm",
-				l.Name, event.FormatCount(l.Conflicts, "copy", "copies")))
+				l.Name, event.FormatCount(l.Conflicts, "copy", "copies"))
+			core.AlarmAbout(core.Links, l.Name, text).Raise(c.cfg.Node, subject)
 		}
 		if k := c.conditionOf(l); k.alarms {
 			subjects = append(subjects, alarmKind+l.Name)
@@ -336,13 +337,13 @@ func (c *Connector) list(hides func(name string) bool) (*edriv1.ListLinksRespons
 
 // Stats returns the status of the links, for metrics. It omits a link if the callback returns true for its name. It
 // returns nothing unless the node leads.
-func (c *Connector) Stats(hides func(name string) bool) ([]*edriv1.Link, error) {
+func (c *Connector) Stats() ([]*edriv1.Link, error) {
 	c.mu.Lock()
 	leads := c.leads
 	c.mu.Unlock()
 	if !leads {
 		return nil, nil
 	}
-	response, err := c.list(hides)
+	response, err := c.list(nil)
 	return response.GetLinks(), err
 }

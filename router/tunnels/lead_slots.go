@@ -258,7 +258,8 @@ func (s *slots) raiseAlarm(subscription string, list []refusal, now time.Time) {
 	node, ok := s.node.(alarmer)
 	if ok && slices.ContainsFunc(list, func(r refusal) bool { return r.quiet >= fullTime }) {
 		s.alarms[fullAlarm+subscription] = now.Add(alarmTime)
-		node.Alarm(fullAlarm+subscription, fmt.Sprintf("subscription %q has no free slot for new tunnels; start another worker, or let each serve more tunnels", subscription))
+		text := fmt.Sprintf("subscription %q has no free slot for new tunnels; start another worker, or let each serve more tunnels", subscription)
+		core.AlarmAbout(core.Subscriptions, subscription, text).Raise(node, fullAlarm+subscription)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
@@ -77,8 +78,9 @@ func (d *dispatcher) checkQueueAlarms(now int64) error {
 			continue
 		}
 		told = append(told, queueAlarm+q.Name)
-		d.node.Alarm(queueAlarm+q.Name, fmt.Sprintf("queue %s: %s, %s; edri queues show names its limits and busiest keys",
-			q.Name, event.FormatCount(q.Waiting, "run or step waits", "runs and steps wait"), what))
+		text := fmt.Sprintf("queue %s: %s, %s; edri queues show names its limits and busiest keys",
+			q.Name, event.FormatCount(q.Waiting, "run or step waits", "runs and steps wait"), what)
+		core.AlarmAbout(core.Queues, q.Name, text).Raise(d.node, queueAlarm+q.Name)
 	}
 	d.node.ClearAlarms(queueAlarm, told)
 	return err

@@ -15,17 +15,17 @@ const maxLossAlarms = 20
 
 // LossAlarms returns the alarms about events that retention has deleted too early. They are read from the replicated
 // state. So every node has them, also without a leader and while the cluster is paused.
-func LossAlarms(view func() *core.View) (alarms []string) {
+func LossAlarms(view func() *core.View) (alarms []core.PrivateAlarm) {
 	v := view()
 	defer v.Close()
 	for list, err := range v.RecordedLosses(core.LossQuery{OnlyAlarms: true}) {
 		switch {
 		case err != nil:
-			return append(alarms, "the list of lost events cannot be read: "+err.Error())
+			return append(alarms, core.PrivateAlarm{Text: "the list of lost events cannot be read: " + err.Error()})
 		case len(alarms) == maxLossAlarms:
-			return append(alarms, "further subscriptions or links have lost events to retention")
+			return append(alarms, core.PrivateAlarm{Text: "further subscriptions or links have lost events to retention"})
 		}
-		alarms = append(alarms, lossAlarm(list))
+		alarms = append(alarms, core.AlarmAbout(list.Object, list.Name, lossAlarm(list)))
 	}
 	return alarms
 }

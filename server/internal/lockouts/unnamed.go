@@ -69,5 +69,5 @@ func (r refusal) guessedAlarm() core.PrivateAlarm {
 		what = fmt.Sprintf("subscription %q may be blocked by a missing permission: events wait", r.name)
 	}
 	what += ", and a program without a role or a valid credential was refused; see the node's log"
-	return core.PrivateAlarm{Text: what, Public: what, Object: r.object, Name: r.name}
+	return core.AlarmAbout(r.object, r.name, what)
 }

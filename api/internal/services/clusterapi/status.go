@@ -31,9 +31,9 @@ func getStatus(ctx context.Context, s *backend.Service, _ *edriv1.StatusRequest)
 		response.Lineage = lineage(s, status.Epoch)
 		return response, nil
 	}
-	for i, alarm := range status.PrivateAlarms {
-		if !auth.CallerOf(ctx).May(core.Read, alarm.Object, alarm.Name) {
-			status.Alarms[i] = alarm.Public
+	if status.Paused && s.Config.WaitingLinks != nil {
+		if err := addWaitingLinks(s, &status); err != nil {
+			return nil, err
 		}
 	}
 	response := &edriv1.StatusResponse{
@@ -43,7 +43,7 @@ func getStatus(ctx context.Context, s *backend.Service, _ *edriv1.StatusRequest)
 		FirstPosition: uint64(status.FirstPosition), LastPosition: uint64(status.LastPosition),
 		LastStamp: status.LastStamp,
 		Ready:     status.NotReady == "", Reason: status.NotReady,
-		Alarms: status.Alarms, FeatureLevel: status.FeatureLevel, Diverged: status.Diverged, Paused: status.Paused,
+		Alarms: alarmsFor(auth.CallerOf(ctx), status), FeatureLevel: status.FeatureLevel, Diverged: status.Diverged, Paused: status.Paused,
 		Lineage: lineage(s, status.Epoch), Warnings: status.Warnings, FeatureLevelHeldBy: status.LevelHeldBy,
 	}
 	if !status.Epoch.IsZero() {
@@ -60,9 +60,6 @@ func getStatus(ctx context.Context, s *backend.Service, _ *edriv1.StatusRequest)
 		response.RoundTrips = append(response.RoundTrips, &edriv1.RoundTrip{From: trip.From, To: trip.To, Nanoseconds: uint64(trip.Time)})
 	}
 	addChanges(response, status)
-	if status.Paused && s.Config.WaitingLinks != nil {
-		return response, addWaitingLinks(s, response)
-	}
 	return response, nil
 }
 
@@ -82,12 +79,13 @@ func lineage(s *backend.Service, epoch event.Epoch) []byte {
 }
 
 // addWaitingLinks is for a paused cluster, in which no connector runs to raise these alarms.
-func addWaitingLinks(s *backend.Service, response *edriv1.StatusResponse) error {
+func addWaitingLinks(s *backend.Service, status *consensus.Status) error {
 	v := s.Config.Node.View()
 	defer v.Close()
 	names, err := s.Config.WaitingLinks(v)
 	for _, name := range names {
-		response.Alarms = append(response.Alarms, fmt.Sprintf("link %s is paused: this cluster was restored; it waits for '%s'", name, shell.Edri("links resume", name)))
+		text := fmt.Sprintf("link %s is paused: this cluster was restored; it waits for '%s'", name, shell.Edri("links resume", name))
+		status.AddAlarms(core.AlarmAbout(core.Links, name, text))
 	}
 	return err
 }
