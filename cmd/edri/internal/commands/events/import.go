@@ -29,10 +29,11 @@ func importCommand(a *app.App) *cobra.Command {
 		Long: `Import CloudEvents in JSON from FILE, or from standard input if FILE is -. Events may be
 one per line, in arrays or spread over several lines. The input may be compressed with
 gzip or zstd. To import from standard input, you must give --producer. The text must be
-UTF-8, begin with a byte-order mark, or have the encoding that --encoding names. Concatenated compressed files are supported, as are files from pigz,
-bgzip and pzstd. A file compressed with the zstd option --long can take up to 2 GiB of
-memory to read. If lines end with only a carriage return (CR), the import stops at the
-first JSON syntax error. Convert such line endings with tr '\r' '\n'.
+UTF-8, begin with a byte-order mark, or have the encoding that --encoding names.
+Concatenated compressed files are supported, as are files from pigz, bgzip and pzstd. A
+file compressed with the zstd option --long can take up to 2 GiB of memory to read. If
+lines end with only a carriage return (CR), the import stops at the first JSON syntax
+error. Convert such line endings with tr '\r' '\n'.
 
 If a compressed file is truncated, the events in its intact part are stored, and the exit
 code is 1. Import an intact copy to add the rest. A last line without a line feed is
