@@ -26,6 +26,7 @@ func TestARefusalGivesAnExpressionThatIsRight(t *testing.T) {
 	}
 	f.wantRefusal(`select count(*) from events('data.total = 9.5')`, "write (data.total >= 9.5 and data.total <= 9.5)")
 	f.wantRefusal(`select count(*) from events('data.userid = 1')`, "write data.userId")
+	f.wantRefusal(`select id from events('data.total != 9.5') limit 1`, "write not (data.total >= 9.5")
 	f.want(`select count(*) from events('unchecked(data.total = 9.5)')`, "0")
 	f.wantWarning("select count(data->>'$.items[5].sku') from events", "no row had")
 	f.wantWarning("select sum(coalesce(data->>'user_id', data->>'userId')) from events", "no row had")

@@ -46,7 +46,16 @@ func (s *statement) watchWhere(q client.Query, r *client.Reader) (ended func(who
 	if watched == nil || isProbe {
 		return func(bool) {}
 	}
+	ending := false
+	r.OnProgress(func(event.Position) {
+		if ending {
+			r.Close()
+		}
+	})
 	return func(whole bool) {
+		ending = true
+		for r.Next() { // the cursor has the findings of a batch only after its last event
+		}
 		findings, _ := watched.where.FindingsAt(r.Cursor()) // the findings of a newer node may be unreadable
 		watched.findings.Add(findings)
 		watched.stopped = watched.stopped || !whole
