@@ -21,6 +21,7 @@ func (h *harness) login(pairs ...string) (reply, []*http.Cookie) {
 	r := h.send(http.MethodPost, "login", formOf(pairs...))
 	cookies := (&http.Response{Header: r.Header}).Cookies()
 	if r.Status == http.StatusOK {
+		cookies = slices.DeleteFunc(cookies, func(c *http.Cookie) bool { return c.MaxAge < 0 }) // of an earlier session
 		h.header.Set("Cookie", cookies[0].Name+"="+cookies[0].Value)
 		h.header.Set(ticketHeader, r.Body)
 	}
