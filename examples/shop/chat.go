@@ -10,12 +10,8 @@ import (
 	"github.com/edri-io/edri/schema"
 )
 
-const (
-	// wordTime is how long the clerk needs for a word.
-	wordTime = 90 * time.Millisecond
-	// idleTime is how long the clerk waits for a question.
-	idleTime = 10 * time.Minute
-)
+// wordTime is how long the clerk needs for a word.
+const wordTime = 90 * time.Millisecond
 
 // Question is a message of the customer. The first has only the order's ID.
 type Question struct {
@@ -32,30 +28,23 @@ type Line struct {
 
 const orderChat = schema.Tunnel[Question, Line]("order.chat")
 
-// chat serves a customer until the customer ends the chat, or has no more questions.
+// chat serves a customer until the customer ends the chat. It needs no timeout: if slots run short, edri suspends the
+// chats of customers who have left.
 func (s shop) chat(ctx context.Context, t *managers.Tunnel[Question, Line]) error {
 	var o Order
 	if err := s.load(ctx, "orders/"+t.First().ID, &o); err != nil {
 		return err
 	}
-	idle, ended := time.NewTimer(idleTime), make(chan error, 1)
-	go func() { ended <- converse(ctx, t, o, idle) }()
-	select {
-	case err := <-ended:
-		return err
-	case <-idle.C:
-		return nil
-	}
+	return converse(ctx, t, o)
 }
 
 // converse answers each question word by word. If this program dies within an answer, its successor gets
 // the question again. It gives the same answer, and edri skips the words that the customer has already.
-func converse(ctx context.Context, t *managers.Tunnel[Question, Line], o Order, idle *time.Timer) error {
+func converse(ctx context.Context, t *managers.Tunnel[Question, Line], o Order) error {
 	for q, err := range t.Receive() {
 		if err != nil {
 			return err
 		}
-		idle.Reset(idleTime)
 		if err := t.Send(Line{Question: q.Text}); err != nil {
 			return err
 		}

@@ -7,8 +7,8 @@ types:
       type: object
       required: [name, item]
       properties:
-        name: {type: string, minLength: 1, maxLength: 50}
-        item: {type: string, minLength: 1, maxLength: 50}
+        name: {type: string, pattern: '\S', maxLength: 50}
+        item: {type: string, pattern: '\S', maxLength: 50}
   photo.store:
     kind: request
     data:

@@ -3,31 +3,29 @@
 //	edri-server dev --site examples/tickets &
 //	go run ./examples/tickets
 //
-// Users close and delete their own tickets. This lets Ann do so with all tickets:
+// Customers see and change only their own tickets. This makes Ann a member of the staff, who may do so with all tickets:
 //
 //	edri kv put --bucket accounts users/ann '{"role":"staff"}'
 package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"os"
 	"os/signal"
 	"syscall"
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
 
 const bucket = "desk"
 
-// Ticket is the value of two keys: tickets/ID for its page, and list/STATUS/ID for the list of its status.
+// Ticket is the value of three keys: tickets/ID for its page, own/AUTHOR/STATUS/ID for its author's list, and
+// all/STATUS/ID for the staff's list.
 type Ticket struct {
 	ID     string    `json:"id"`
 	Title  string    `json:"title"`
@@ -41,14 +39,23 @@ type Form struct {
 	ID     string `json:"id"`
 	Title  string `json:"title"`
 	Status string `json:"status"`
+	Text   string `json:"text"`
 	User   string `json:"user"`
 	Role   string `json:"role"`
+}
+
+// Comment is the data of an event in the stream comments/ID.
+type Comment struct {
+	Text string `json:"text"`
+	User string `json:"user"`
 }
 
 const (
 	openTicket   = schema.Request[Form, Ticket]("ticket.open")
 	moveTicket   = schema.Request[Form, Ticket]("ticket.move")
 	deleteTicket = schema.Request[Form, Ticket]("ticket.delete")
+	addComment   = schema.Request[Form, Ticket]("ticket.comment")
+	commented    = schema.Notification[Comment]("ticket.commented")
 )
 
 // desk has the handlers. Each commits its keys together with its answer.
@@ -71,31 +78,37 @@ func (d desk) move(ctx context.Context, f Form) (Ticket, error) {
 	return t, err
 }
 
-// remove deletes a ticket's keys, if the user may change the ticket. If another request changes it first,
-// the commit fails, and this request is handled again.
-func (d desk) remove(ctx context.Context, f Form) (t Ticket, err error) {
-	key, err := d.keys.Get(ctx, "tickets/"+f.ID, client.KeyReadOptions{})
-	if event.CodeOf(err) == event.CodeNotFound {
-		return t, &managers.Problem{Status: http.StatusNotFound, Detail: "There is no such ticket"}
-	}
-	if err == nil {
-		err = json.Unmarshal(key.Value, &t)
-	}
+// remove deletes a ticket's keys. If another request changes the ticket first, the commit fails, and this request is
+// handled again.
+func (d desk) remove(ctx context.Context, f Form) (Ticket, error) {
+	t, revision, err := d.find(ctx, f)
 	if err != nil {
 		return t, err
 	}
-	if f.User != t.Author && f.Role != "staff" {
-		return t, &managers.Problem{Status: http.StatusForbidden, Detail: "Only its author and the staff can change a ticket."}
-	}
 	e := managers.EffectsFrom(ctx)
-	e.Keys = append(e.Keys, managers.KeyChange{Bucket: bucket, Key: key.Key, Delete: true, Expected: &key.Revision})
-	e.Delete(bucket, "list/"+t.Status+"/"+t.ID)
+	e.Keys = append(e.Keys, managers.KeyChange{Bucket: bucket, Key: "tickets/" + t.ID, Delete: true, Expected: &revision})
+	for _, key := range t.listKeys() {
+		e.Delete(bucket, key)
+	}
 	return t, nil
 }
 
+func (d desk) comment(ctx context.Context, f Form) (Ticket, error) {
+	t, _, err := d.find(ctx, f)
+	if err == nil {
+		managers.EmitEvent(managers.EffectsFrom(ctx), "comments/"+t.ID, commented, Comment{Text: f.Text, User: f.User})
+	}
+	return t, err
+}
+
+func (t Ticket) listKeys() []string {
+	return []string{"own/" + t.Author + "/" + t.Status + "/" + t.ID, "all/" + t.Status + "/" + t.ID}
+}
+
 func (t Ticket) save(e *managers.Effects) {
-	e.Put(bucket, "tickets/"+t.ID, t)
-	e.Put(bucket, "list/"+t.Status+"/"+t.ID, t)
+	for _, key := range append(t.listKeys(), "tickets/"+t.ID) {
+		e.Put(bucket, key, t)
+	}
 }
 
 func run(ctx context.Context, config client.Config) error {
@@ -112,6 +125,9 @@ func run(ctx context.Context, config client.Config) error {
 	managers.HandleRequest(m, openTicket, d.open)
 	managers.HandleRequest(m, moveTicket, d.move)
 	managers.HandleRequest(m, deleteTicket, d.remove)
+	managers.HandleRequest(m, addComment, d.comment)
+	managers.HandleRequest(m, checkTicket, d.checkTicket)
+	managers.HandleRequest(m, checkStaff, d.checkStaff)
 	return m.Run(ctx, cluster)
 }
 

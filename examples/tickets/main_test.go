@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
+	"os"
 	"regexp"
 	"strings"
 	"sync"
@@ -61,6 +62,13 @@ func openDesk(t *testing.T) (*client.Client, func() visitor) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cluster.Close() })
+	types, err := os.ReadFile("types.yaml")
+	if err == nil {
+		_, err = cluster.ApplyTypes(t.Context(), types, client.ApplyTypesOptions{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	site, err := gateway.Open(cluster, ".", gateway.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -88,24 +96,36 @@ func openDesk(t *testing.T) (*client.Client, func() visitor) {
 	}
 }
 
-func TestUsersChangeOnlyTheirOwnTickets(t *testing.T) {
+func TestCustomersSeeAndChangeOnlyTheirOwnTickets(t *testing.T) {
 	t.Parallel()
 	cluster, newVisitor := openDesk(t)
 	ann, bob := newVisitor(), newVisitor()
 	ann.load("/desk/signup", "name=ann&password=secret+of+ann", 200, "Welcome, ann.", "There are no tickets here.")
 	ann.load("/desk/", "title=", 422, "Say what is wrong.")
+	ann.load("/desk/", "title=+++", 422, "Say what is wrong.")
 	ticket, _ := ann.load("/desk/", "title=No+toner", 200, "Your ticket is open.", "by ann on", ">Close<")
 
 	path := strings.TrimPrefix(ticket, "/desk")
 	bob.load(ticket, "", 200, `name="next" value="`+path+`"`)
 	bob.load("/desk/login", "name=ann&password=secret+of+bob", 422, "The name or the password is wrong.")
-	if at, page := bob.load("/desk/signup", "name=bob&password=secret+of+bob&next="+path, 200); at != ticket || strings.Contains(page, ">Close<") {
-		t.Errorf("the sign-up led to %s: %s", at, page)
+	ann.load(ticket, "text=It+is+urgent", 200, "<p>It is urgent</p> <small>ann,")
+	ann.load(ticket, "text=++", 422, "Please write something.")
+	ann.load("/desk/tickets/0000000000", "text=Hello", 404, "There is no such ticket")
+	if at, _ := bob.load("/desk/signup", "name=bob&password=secret+of+bob&next="+path, 404); at != ticket {
+		t.Errorf("the sign-up led to %s", at)
 	}
-	bob.load(ticket, "text=Me+too", 200, "<p>Me too</p> <small>bob,")
-	bob.load(ticket, "Edri-Method=DELETE", 403, "Only its author and the staff")
-	bob.load(ticket+"?role=staff&user=ann", "Edri-Method=DELETE", 403)
-	bob.load(ticket, "Edri-Method=DELETE&role=staff", 422)
+	for _, try := range []struct {
+		path, form string
+		status     int
+	}{
+		{"/desk/", "", 200}, {"/desk/?user=ann", "", 200}, {"/desk/?status=../ann/open", "", 422}, {"/desk/api/tickets?user=ann", "", 200},
+		{"/desk/all?role=staff", "", 403}, {"/desk/api/all", "", 403}, {ticket + "?role=staff&user=ann", "", 404},
+		{ticket, "text=Me+too", 404}, {ticket, "text=", 404}, {ticket, "Edri-Method=PUT&status=none", 404}, {ticket, "Edri-Method=DELETE&role=staff", 404},
+	} {
+		if _, page := bob.load(try.path, try.form, try.status); strings.Contains(page, "No toner") || strings.Contains(page, "urgent") {
+			t.Errorf("%s %s shows Ann's ticket to Bob: %s", try.path, try.form, page)
+		}
+	}
 
 	for _, status := range []string{"open", "closed"} {
 		ann.load(ticket, "Edri-Method=PUT&status="+status, 200, "The ticket is "+status+".", "<mark>"+status)
@@ -116,6 +136,9 @@ func TestUsersChangeOnlyTheirOwnTickets(t *testing.T) {
 	if _, err := cluster.Bucket("accounts").Put(t.Context(), "users/bob", []byte(`{"role":"staff"}`), client.PutOptions{}); err != nil {
 		t.Fatal(err)
 	}
+	bob.load("/desk/all?status=closed", "", 200, "No toner", "All tickets")
+	bob.load("/desk/api/all", "", 200, "No toner")
+	bob.load(ticket, "text=On+my+way", 200, "It is urgent", "<p>On my way</p> <small>bob,")
 	bob.load(ticket, "Edri-Method=DELETE", 200, "“No toner” is deleted.")
 	bob.load(ticket, "", 404, "Back to the tickets", "Log out")
 	bob.load("/desk/logout", "&", 200, "You are logged out.")

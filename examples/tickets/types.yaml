@@ -5,7 +5,7 @@ types:
     kind: request
     data:
       required: [title, user]
-      properties: {title: {type: string, minLength: 1, maxLength: 80}, user: {type: string}}
+      properties: {title: {type: string, pattern: '\S', maxLength: 80}, user: {type: string}}
   ticket.move:
     kind: request
     data:
@@ -16,7 +16,15 @@ types:
     data:
       required: [id, user]
       properties: {id: {type: string}, user: {type: string}, role: {type: string}}
+  ticket.comment:
+    kind: request
+    data:
+      required: [id, text, user]
+      properties: {id: {type: string}, text: {type: string, pattern: '\S', maxLength: 500}, user: {type: string}, role: {type: string}}
   ticket.commented:
     data:
       required: [text, user]
-      properties: {text: {type: string, minLength: 1, maxLength: 500}, user: {type: string}}
+      properties: {text: {type: string}, user: {type: string}}
+  # These requests have the visitor's cookies, so they are not stored.
+  ticket.check: {kind: request, recorded: false}
+  staff.check: {kind: request, recorded: false}

@@ -56,6 +56,16 @@ func TestATicketFromSignUpToLogout(t *testing.T) {
 	awaitText(t, tab, "Your ticket is open.")
 	ticket := ask(t, tab, "location.href")
 
+	// Another customer gets neither the ticket's page nor its live updates.
+	stranger := openBrowser(t)
+	do(t, stranger, chromedp.Navigate(s.url))
+	submit(t, stranger, "Create an account", "name", "Bob", "password", "secret of bob")
+	awaitText(t, stranger, "There are no tickets here.")
+	for accept, query := range map[string]string{"text/html": "", "text/event-stream": "?last="} {
+		ask(t, stranger, fmt.Sprintf(`fetch(%q, {headers: {Accept: %q}}).then((r) => document.body.append("%[2]s: " + r.status)), ""`, ticket+query, accept))
+		awaitText(t, stranger, accept+": 404")
+	}
+
 	// The page of a refused form stays live, and keeps the form.
 	submit(t, tab, "Comment", "text", strings.Repeat("long ", 101))
 	awaitText(t, tab, "at most 500 characters")
@@ -75,7 +85,7 @@ func TestATicketFromSignUpToLogout(t *testing.T) {
 	ask(t, other, `Math.random = () => 0, ""`)
 	submit(t, other, "Delete")
 	awaitText(t, other, "“No toner” is deleted.")
-	awaitText(t, tab, "there is nothing at this path")
+	awaitText(t, tab, "There is no such ticket")
 
 	submit(t, other, "Log out")
 	awaitText(t, other, "You are logged out.")
