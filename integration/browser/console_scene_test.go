@@ -329,7 +329,7 @@ func (u sceneUser) useAccess() {
 	has(0)
 
 	everybodyReads := func() bool {
-		list, err := u.client.Access(u.t.Context())
+		list, err := u.c.Access(u.t.Context())
 		must(u.t, err)
 		return slices.Contains(list.Bindings["anonymous"], "reader")
 	}
@@ -339,5 +339,5 @@ func (u sceneUser) useAccess() {
 		u.t.Error("anonymous has the role before the question is answered")
 	}
 	u.says(u.tab.confirm("retype", "anonymous"), "anonymous has the role reader")
-	must(u.t, u.client.UnbindRole(u.t.Context(), "anonymous", "reader"))
+	must(u.t, u.c.UnbindRole(u.t.Context(), "anonymous", "reader"))
 }
