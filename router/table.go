@@ -9,16 +9,19 @@ import (
 	"github.com/edri-io/edri/router/internal/requests"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/subconfig"
 )
 
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: rows.Table, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: deliveries.TellLoss, RecordsLosses: core.Subscriptions, Leftovers: purge.Leftovers, Dependents: purge.Dependents, Unreached: purge.Unreached, Restored: deliveries.PausePushes, Ops: []core.Row{
 		core.Op(ops.CreateSubscription, "create_subscription", routerop.DecodeCreate, routerop.CheckCreate, m.deliveries.Create).
+			SinceFor(func(o routerop.Create) uint32 { return subconfig.LevelOf(o.Config) }).
 			NeedsIn(func(v *core.View, o routerop.Create) ([]core.Right, error) {
 				return rightsToRedefine(v, o.Name, o.Config)
 			}),
 		core.Op(ops.UpdateSubscription, "update_subscription", routerop.DecodeUpdate, routerop.CheckUpdate, m.deliveries.Update).
+			SinceFor(func(o routerop.Update) uint32 { return subconfig.LevelOf(o.Config) }).
 			NeedsIn(func(v *core.View, o routerop.Update) ([]core.Right, error) {
 				return rightsToRedefine(v, o.Name, o.Config)
 			}),

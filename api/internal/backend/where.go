@@ -7,7 +7,6 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
-	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
 )
 
@@ -59,9 +58,6 @@ func (d *definitions) CheckWhere(s *event.Subscription) error {
 	}
 	v := d.service.Config.Node.View()
 	defer v.Close()
-	if where.Overrules() && v.Feature < feature.UncheckedWhere {
-		return event.Errorf(event.CodeInvalid, "where: a subscription can have unchecked(...) from feature level %d on; finish the upgrade of the nodes first", feature.UncheckedWhere)
-	}
 	q := log.Query{Stream: s.Stream, StreamPrefix: s.StreamPrefix, TypePrefix: s.Filter.Prefix["type"]}
 	if typ := s.Filter.Exact["type"]; typ != "" {
 		q.Types = []string{typ}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/router/internal/rows"
 )
@@ -174,6 +175,15 @@ func NamesTypePrefix(f *event.Filter, prefix string) bool {
 // relative time would then mean something else on each leader.
 func ParseWhere(s *event.Subscription) (*filter.Where, error) {
 	return filter.ParseWhere(s.Where, time.Time{})
+}
+
+// LevelOf returns the lowest feature level at which every node can read a valid config.
+func LevelOf(config []byte) uint32 {
+	s, _, _ := Decode(config)
+	if where, _ := ParseWhere(&s); where.Overrules() {
+		return feature.UncheckedWhere
+	}
+	return feature.First
 }
 
 // SameFilter reports whether two configs have literally the same filter, streams and where condition.
