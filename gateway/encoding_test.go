@@ -26,7 +26,6 @@ func TestASiteIsReadAsWindowsSavesIt(t *testing.T) {
 	for name, e := range map[string]encoding.Encoding{
 		"UTF-8 with a mark": unicode.UTF8BOM,
 		"UTF-16":            unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
-		"Windows-1252":      charmap.Windows1252,
 	} {
 		h, err := gateway.Open(nil, siteOf(t, map[string]string{
 			"site.yaml":        savedAs(t, e, "routes:\n  GET /: {page: a.html}\n"),
@@ -50,12 +49,12 @@ func TestOtherEncodingsAreMistakes(t *testing.T) {
 	t.Parallel()
 	_, err := gateway.Load(siteOf(t, map[string]string{
 		"site.yaml":    savedAs(t, charmap.Windows1252, "routes:\n# Müller\n"),
-		"pages/a.html": savedAs(t, charmap.Windows1251, "<p>\nПривет"),
+		"pages/a.html": savedAs(t, charmap.Windows1252, "<p>\nGröße"),
 		"pages/b.html": savedAs(t, charmap.Windows1250, `<meta charset="windows-1250">Łódź`),
 		"pages/c.html": "\xff\xfe\x00\x00a\x00\x00\x00",
 	}))
-	want := `pages/a.html: line 2 is neither UTF-8 nor Windows-1252: save the file as UTF-8
-pages/b.html: has the encoding windows-1250: save the file as UTF-8
+	want := `pages/a.html: line 2 is not UTF-8: save the file as UTF-8
+pages/b.html: line 1 is not UTF-8: save the file as UTF-8
 pages/c.html: line 1 has a NUL byte, as binary data and UTF-16 without a byte-order mark have: save the file as UTF-8
 site.yaml: line 2 is not UTF-8: save the file as UTF-8`
 	if err == nil || err.Error() != want {

@@ -1,6 +1,7 @@
 package sitedef
 
 import (
+	"bytes"
 	"errors"
 	"html/template"
 	"io/fs"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/gateway/internal/reasons"
 	"github.com/edri-io/edri/gateway/internal/templates"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 // loadPages parses the templates. Those whose names begin with _ are parts, which all pages may use.
@@ -27,7 +29,7 @@ func (l *loader) loadPages(functions []template.FuncMap) {
 	err := l.walk(pageFolder, func(file string) {
 		text, err := l.read(file)
 		if err == nil {
-			text, err = templates.Decode(file, text)
+			text, err = decodePage(file, text)
 		}
 		name := strings.TrimPrefix(file, pageFolder+"/")
 		switch {
@@ -106,4 +108,12 @@ func parseReasons(r reader, of member) reasons.Custom {
 		}
 	}
 	return own
+}
+
+// decodePage returns a template in UTF-8. It lets a binary file pass, such as Thumbs.db, which no route shows.
+func decodePage(name string, file []byte) ([]byte, error) {
+	if text, err := textfile.Decode(file); err == nil || path.Ext(name) == ".html" || !bytes.Contains(file, []byte{0}) {
+		return text, err
+	}
+	return file, nil
 }
