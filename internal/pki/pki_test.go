@@ -263,6 +263,10 @@ func TestFilesMayBeginWithAByteOrderMark(t *testing.T) {
 		change(path, func(text string) string { return "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n") })
 	}
 	open(t, files)
+	change(files.CA, func(text string) string { return text + text })
+	if joined, err := ReadCertificates(files.CA); len(joined) != 2 {
+		t.Errorf("two joined files give %d certificates and %v", len(joined), err)
+	}
 	change(files.CA, func(text string) string { return strings.Join(strings.Split(text, ""), "\x00") })
 	if _, err := ReadCertificates(files.CA); err == nil || !strings.Contains(err.Error(), "is UTF-16") {
 		t.Errorf("got %v, want an error that names the encoding", err)

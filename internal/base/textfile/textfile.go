@@ -33,20 +33,23 @@ func NewReader(r *bufio.Reader, unmarked encoding.Encoding) io.Reader {
 	return transform.NewReader(r, newDecoder(first, unmarked))
 }
 
-// Decode is NewReader for a whole file in memory. With an error, it returns b itself.
+// Decode is NewReader for a whole file in memory. It also removes the marks of joined files, since a mark before a
+// certificate hides that certificate. With an error, it returns b itself.
 func Decode(b []byte) ([]byte, error) {
 	text, _, err := transform.Bytes(newDecoder(b, nil), b)
 	if err != nil {
 		return b, err
 	}
-	return text, nil
+	return bytes.ReplaceAll(text, []byte("\n\ufeff"), []byte("\n")), nil
 }
 
-// Unmark is Decode for data that may be binary. It converts only valid text that begins with a
+// Unmark is for data that may be binary. It converts only valid text that begins with a
 // byte-order mark, and returns all other data unchanged.
 func Unmark(b []byte) []byte {
 	if len(b) > 0 && b[0] >= firstByteOfUTF8Mark {
-		b, _ = Decode(b)
+		if text, _, err := transform.Bytes(newDecoder(b, nil), b); err == nil {
+			return text
+		}
 	}
 	return b
 }

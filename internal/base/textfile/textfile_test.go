@@ -34,6 +34,17 @@ func TestTextIsReadAsWindowsSavesIt(t *testing.T) {
 	}
 }
 
+func TestJoinedFilesKeepEachBlockOfPEM(t *testing.T) {
+	t.Parallel()
+	const block = "-----BEGIN CERTIFICATE-----\r\nYQ==\r\n-----END CERTIFICATE-----\r\n"
+	wide := markLittle + strings.Join(strings.Split(block, ""), "\x00") + "\x00"
+	for _, file := range []string{block + block, block + markUTF8 + block, markUTF8 + block + markUTF8 + block, wide + wide} {
+		if got, err := Decode([]byte(file)); string(got) != block+block || err != nil {
+			t.Errorf("%q: got %q, %v", file, got, err)
+		}
+	}
+}
+
 func TestAMarkOverrulesTheGivenEncoding(t *testing.T) {
 	t.Parallel()
 	for _, file := range []string{"Plze\xf2", markUTF8 + "Plzeň"} {
