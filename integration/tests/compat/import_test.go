@@ -45,6 +45,7 @@ var releasedImports = map[string]releasedImport{
 	"totals-kept":      {text: "item,n\nx,1\nTotal,1\n", after: "--totals keep", grows: "z,3\n"},
 	"totals-skipped":   {text: "item,n\nx,1\nTotal,1\n", after: "--totals skip", refusal: "imported before"},
 	"totals-with-ids":  {text: "item,n\nx,1\nTotal,1\n", before: "--id-column item", after: "--id-column item --totals skip"},
+	"dashes":           {text: "item,n\n,-\nx,1\n-,-\n", grows: "y,2\n"},
 	"new-rows-as-well": {text: "item,n\nx,1\n", after: "--new-rows", grows: "y,2\n"},
 }
 

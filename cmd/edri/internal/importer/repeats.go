@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,8 +26,8 @@ func (im *Import) checkNew(ctx context.Context, c *client.Client, earlier []*ear
 		return nil
 	}
 	hadNoIDs := slices.ContainsFunc(earlier, func(e *earlierTable) bool { return e.header == own.header })
-	if hadNoIDs || im.table.HasForeignIDs || !own.hasIDs && im.cfg.Producer == "" {
-		if err := im.findStoredRow(ctx, c, earlier); err != nil {
+	if readAll := hadNoIDs || im.table.HasForeignIDs || !own.hasIDs && im.cfg.Producer == ""; readAll || len(earlier) > 0 {
+		if err := im.findStoredRows(ctx, c, earlier, readAll); err != nil {
 			return err
 		}
 	}
@@ -42,8 +43,9 @@ func (im *Import) checkNew(ctx context.Context, c *client.Client, earlier []*ear
 	return nil
 }
 
-// findStoredRow reads the events of the table's source, and fails at the first that has a row's values but not its id.
-func (im *Import) findStoredRow(ctx context.Context, c *client.Client, earlier []*earlierTable) error {
+// findStoredRows reads the events of the table's source. It fails if one has a row's values but not its id, or if the
+// table has the columns of an import without ids. Without readAll, it ends at the first event of another origin.
+func (im *Import) findStoredRows(ctx context.Context, c *client.Client, earlier []*earlierTable, readAll bool) error {
 	byPrefix := map[string]*earlierTable{}
 	for _, e := range earlier {
 		byPrefix[e.all] = e
@@ -54,14 +56,20 @@ func (im *Import) findStoredRow(ctx context.Context, c *client.Client, earlier [
 	events := c.OpenRead(ctx, client.Query{Source: im.cfg.Table.EventSource(), Consistency: client.Linearizable})
 	defer events.Close()
 	events.OnWarning(func(string) {}) // checkNew deals with deleted and hidden events
+	copies, own := im.table.Copies(), strings.TrimSuffix(idPrefix(im.producer), "-")
 	for events.Next() {
-		if err := addRows(); err != nil {
-			return err
-		}
 		stored := events.Event()
-		prefix, _, _ := strings.Cut(stored.ID, "-")
+		prefix, _, numbered := strings.Cut(stored.ID, "-")
 		if e := byPrefix[prefix]; e != nil {
 			e.seen = true
+		} else if !readAll {
+			break
+		}
+		if numbered && len(prefix) == len(own) && prefix != own {
+			copies.Add(prefix, &stored.Event)
+		}
+		if err := addRows(); err != nil {
+			return err
 		}
 		row, err := rows.find(table.StoredMark(&stored.Event), hashOfID(&stored.Event))
 		if err != nil {
@@ -71,7 +79,11 @@ func (im *Import) findStoredRow(ctx context.Context, c *client.Client, earlier [
 			return im.repeatError(fmt.Sprintf("row %d was imported before, as the event at position %d", row.position(), stored.Position), byPrefix[prefix])
 		}
 	}
-	return events.Err()
+	prefix, err := copies.Find()
+	if prefix != "" {
+		err = im.repeatError("whole columns have the values of an earlier import", byPrefix[prefix])
+	}
+	return cmp.Or(events.Err(), err)
 }
 
 // addMarks keeps each good row under its marks. The row's number stands for a position, and its id for the content.

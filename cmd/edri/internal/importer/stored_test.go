@@ -44,9 +44,11 @@ func TestAColumnIsComparedWithTheStoredEvents(t *testing.T) {
 			test.with.Type = fmt.Sprint("type", n)
 		}
 		january := s.file(fmt.Sprint("january", n), test.january, table.Options{Type: test.with.Type, TypeColumn: test.with.TypeColumn})
+		january.NewRows = true
 		must(s.run(t.Context(), january))
 		before := len(s.events())
 		february := s.file(fmt.Sprint("february", n), test.february, test.with)
+		february.NewRows = true
 		_, err := s.run(t.Context(), february)
 		all := s.events()
 		if test.refusal == "" {

@@ -141,7 +141,7 @@ func DryRun(ctx context.Context, cfg Config) (Preview, error) {
 		}
 		p.Rows++
 		why := row.Err
-		if why == nil {
+		if why == nil && row.JSON != nil {
 			why = new(line).parse(row.JSON, true)
 		}
 		if why != nil {

@@ -163,7 +163,7 @@ func (im *Import) compare(ctx context.Context, related []*earlierTable) error {
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		if row.Err == nil {
+		if row.Err == nil && row.JSON != nil {
 			lastGood = number
 		}
 		sum = addToSum(sum, row.Key)

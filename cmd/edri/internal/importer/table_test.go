@@ -230,6 +230,64 @@ func TestOtherColumnsOrIDsStoreNoRowTwice(t *testing.T) {
 	}
 }
 
+func TestACopyWithACorrectionInEveryRowIsRefused(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	const sales = "day,shop,net,gross,unit 2026-03-01,a,10,12,EUR 2026-03-02,b,20,24,EUR 2026-03-03,c,30,36,EUR"
+	for n, test := range []struct {
+		what, first, second, id string
+		isNew                   bool
+	}{
+		{what: "a column", first: "k,v x,1 y,2", second: "k,v x,10 y,20"},
+		{what: "the only row", first: "k,v x,1", second: "k,v x,2"},
+		{what: "a column, sorted and renamed", first: "k,v x,1 y,2", second: "value,key 20,y 10,x"},
+		{what: "a column, and grown", first: "k,v x,1 y,2", second: "k,v x,10 y,20 z,30"},
+		{what: "reordered columns with one old row", first: "k,v x,1 y,2 z,3", second: "v,k 9,q 2,y"},
+		{what: "an added column", first: "k,v x,1 y,2", second: "k,w,v x,7,1 y,8,2"},
+		{what: "an added column of ids", first: "k,v x,1 y,2", second: "id,k,v 7,x,1 8,y,2", id: "id"},
+		{what: "dropped columns", first: sales, second: "shop,net a,10 b,20 c,30"},
+		{what: "two columns", first: sales, second: "day,shop,net,gross,unit 2026-03-01,a,1,1.2,EUR 2026-03-02,b,2,2.4,EUR 2026-03-03,c,3,3.6,EUR"},
+		{what: "the dates", first: sales, second: strings.ReplaceAll(sales, "2026", "2025")},
+		{what: "records", first: `{"k":"x","v":{"n":1}} {"k":"y","v":{"n":2}}`, second: `{"v":{"n":3},"k":"x"} {"v":{"n":4},"k":"y"}`},
+
+		{what: "the next month", first: sales, second: "day,shop,net,gross,unit 2026-04-01,a,5,6,EUR 2026-04-02,b,20,24,EUR 2026-04-03,c,15,18,EUR", isNew: true},
+		{what: "the next report", first: "day,code,city,n 2026-03-01,a,Ulm,1 2026-03-01,b,Hof,2", second: "day,code,city,n 2026-03-02,a,Ulm,3 2026-03-02,b,Hof,4", isNew: true},
+		{what: "one sensor", first: "k,v x,1 x,2", second: "k,v x,3 x,4", isNew: true},
+	} {
+		eventType := fmt.Sprint("type", n)
+		must(s.run(t.Context(), s.file(eventType, strings.ReplaceAll(test.first, " ", "\n"), table.Options{Type: eventType})))
+		before := len(s.events())
+		second := s.file(eventType+"-second", strings.ReplaceAll(test.second, " ", "\n"), table.Options{Type: eventType, IDColumn: test.id})
+		if !test.isNew {
+			if _, err := s.run(t.Context(), second); !strings.Contains(fmt.Sprint(err), "--new-rows") || len(s.events()) != before {
+				t.Errorf("%s: %d events after %d, and %v", test.what, len(s.events()), before, err)
+			}
+			second.NewRows = true
+		}
+		if got, err := s.run(t.Context(), second); err != nil || got.Stored == 0 || got.Stored != got.Lines {
+			t.Errorf("%s: as new rows, it gives %+v, %v", test.what, got, err)
+		}
+	}
+}
+
+func TestARowOfDashesIsEmpty(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	for _, file := range []string{"a", "a", "renamed"} {
+		if got := must(s.run(t.Context(), s.csv(file, ",- x,1 -,2 -,-"))); got.Bad != 0 || len(s.events()) != 2 {
+			t.Fatalf("%s gives %+v and %v", file, got, s.events())
+		}
+	}
+	if got := must(s.run(t.Context(), s.csv("a", ",- x,1 -,2 -,- y,3"))); got.Stored != 1 {
+		t.Errorf("the grown file gives %+v", got)
+	}
+	cfg := s.csv("a", ",- x,1")
+	cfg.Note, cfg.Printable = t.Logf, strings.TrimSpace
+	if p := must(DryRun(t.Context(), cfg)); p.Bad != 0 || !strings.Contains(string(p.First), `"item":"x"`) {
+		t.Errorf("the preview is %+v", p)
+	}
+}
+
 func TestACorrectedFileIsRefusedIfItsStoredRowsCannotBeRead(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -15,5 +15,5 @@
 // checkSize has bounded it.
 //
 // Digests and Row.Key identify the rows of earlier imports, so their bytes never change. Marks (marks.go) find
-// a row among the stored events if these hashes differ.
+// a row among the stored events if these hashes differ, and Copies (copies.go) finds a file in which every row differs.
 package table

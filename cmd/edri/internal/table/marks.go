@@ -13,7 +13,8 @@ import (
 )
 
 // A mark is a hash of an event's type and of the values in its data. It is the same for a row that was imported with
-// other names of columns, another decimal mark, without spaces as separators, or as a string instead of a number. Marks are never stored.
+// other names or another order of columns, another decimal mark, without spaces as separators, or as a string instead
+// of a number. Marks are never stored.
 //
 // Releases before 0.8 read any file that was not UTF-8 as Windows-1252. So a stored character of that code page may
 // stand for any character outside ASCII, and marks do not tell such characters apart.
@@ -37,17 +38,26 @@ func isWestern(r rune) bool {
 }
 
 func markOf(e *event.Event, isUnknown func(rune) bool) uint64 {
-	values := append(appendWord(nil, e.Type, isUnknown), 0)
+	mark := maphash.Bytes(markSeed, append(appendWord(nil, e.Type, isUnknown), 0)) // with the 0, it differs from a value
+	walkData(e, func(s scalar) { mark += hashOfWords(s.cell(), isUnknown) })
+	return mark
+}
+
+// walkData visits nothing if an event's data is no JSON.
+func walkData(e *event.Event, visit func(scalar)) {
 	var compact bytes.Buffer
-	if json.Compact(&compact, e.Data) != nil {
-		return maphash.Bytes(markSeed, values)
+	if json.Compact(&compact, e.Data) == nil {
+		walk(compact.Bytes(), visit)
 	}
-	walk(compact.Bytes(), func(s scalar) {
-		for word := range strings.SplitSeq(strings.TrimSpace(s.cell()), " ") {
-			values = append(appendWord(values, word, isUnknown), 0)
-		}
-	})
-	return maphash.Bytes(markSeed, values)
+}
+
+// hashOfWords adds up the hashes of a cell's words.
+func hashOfWords(cell string, isUnknown func(rune) bool) (sum uint64) {
+	var room [64]byte
+	for word := range strings.SplitSeq(strings.TrimSpace(cell), " ") {
+		sum += maphash.Bytes(markSeed, appendWord(room[:0], word, isUnknown))
+	}
+	return sum
 }
 
 // appendWord leaves out a number's decimal point, and the zeros that end its fraction.

@@ -16,7 +16,7 @@ import (
 // Row is a row as an event. Its slices are valid until the next call of Next.
 type Row struct {
 	// JSON is a CloudEvent. If Err is set, it also has the member "cells", which makes it invalid
-	// until a person has corrected it. JSON is nil for a record that has no text to correct.
+	// until a person has corrected it. JSON is nil for a record that has no text to correct, and for a row without a value.
 	JSON []byte
 	Err  error
 	// Key is equal for rows with the same cells and attributes, whatever types their columns have.
@@ -81,7 +81,15 @@ func (rs *Rows) Next() (Row, error) {
 	if r.object != nil && r.object.text == "" {
 		rs.row.JSON = nil
 	}
+	if r.hasOnlyDashes() { // it keeps its number and its key, since earlier releases have stored it
+		rs.row.JSON, rs.row.Err = nil, nil
+	}
 	return rs.row, nil
+}
+
+// hasOnlyDashes reports whether a row is empty but for dashes, as a row of units is if no column has a unit.
+func (r record) hasOnlyDashes() bool {
+	return r.object == nil && len(r.cells) > 1 && !slices.ContainsFunc(r.cells, func(cell string) bool { return strings.TrimPrefix(trim(cell), "-") != "" })
 }
 
 // fail keeps the row's first error.
