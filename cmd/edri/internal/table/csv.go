@@ -172,6 +172,7 @@ func (t *Table) withoutTotals(next func() (record, error)) func() (record, error
 }
 
 func (t *Table) observeRow(r record) {
+	t.checkJoinedHeader(r)
 	if t.checkShape(r) == nil {
 		t.observeCells(r)
 	}

@@ -37,6 +37,21 @@ func (t *Table) checkHeader(first record) {
 	}
 }
 
+// checkJoinedHeader doubts a row with the header's names in another order. The rows below it would fill the wrong columns.
+func (t *Table) checkJoinedHeader(r record) {
+	if t.options.HeaderLine != 0 || t.options.Columns != nil || t.named < 2 || r.extent() != t.named || !slices.Contains(t.names, trim(r.cells[0])) {
+		return
+	}
+	cells := make([]string, t.named)
+	for i := range cells {
+		cells[i] = trim(r.cells[i])
+	}
+	names := t.names[:t.named]
+	if !slices.Equal(cells, names) && slices.Equal(slices.Sorted(slices.Values(cells)), slices.Sorted(slices.Values(names))) {
+		t.doubt("line %d has the names of the header in another order: import the joined files one by one, or give --header-line %d if it is a row", r.line, t.layout.header.line)
+	}
+}
+
 // beyondWords matches what the names of columns rarely have: two digits in a row, or an e-mail address.
 var beyondWords = regexp.MustCompile(`\d\d|\w@\w`)
 

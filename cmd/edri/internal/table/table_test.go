@@ -136,6 +136,7 @@ func TestADoubtNamesTheFlagThatSettlesIt(t *testing.T) {
 		{"a\n13/02/99", "--date-order", Options{DateOrder: "dmy"}, `{"a":"1999-02-13"}`},
 		{"x,1\ny,2", "--columns", Options{Columns: []string{"a", "b"}}, `{"a":"x","b":1} {"a":"y","b":2}`},
 		{"Orders,March\na,b\nx,1", "--header-line", Options{HeaderLine: 2}, `{"a":"x","b":1}`},
+		{"a,b\nx,p\nb,a", "--header-line 1", Options{HeaderLine: 1}, `{"a":"x","b":"p"} {"a":"b","b":"a"}`},
 		{"a,b,c;d\nx,y,z;z", "--separator", Options{Separator: ","}, `{"a":"x","b":"y","c;d":"z;z"}`},
 		{"a,b\n1,2\n3", "--short-rows", Options{ShortRows: true}, `{"a":1,"b":2} {"a":3,"b":null}`},
 	} {
