@@ -233,6 +233,13 @@ func TestOtherColumnsOrIDsStoreNoRowTwice(t *testing.T) {
 func TestACopyWithACorrectionInEveryRowIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
+	numbered := func(from, to int, correction float64) string {
+		text := "k,v,unit"
+		for i := from; i < to; i++ {
+			text += fmt.Sprintf(" key%d,%v,EUR", i, float64(1000+i)+correction)
+		}
+		return text
+	}
 	const sales = "day,shop,net,gross,unit 2026-03-01,a,10,12,EUR 2026-03-02,b,20,24,EUR 2026-03-03,c,30,36,EUR"
 	for n, test := range []struct {
 		what, first, second, id string
@@ -242,6 +249,8 @@ func TestACopyWithACorrectionInEveryRowIsRefused(t *testing.T) {
 		{what: "the only row", first: "k,v x,1", second: "k,v x,2"},
 		{what: "a column, sorted and renamed", first: "k,v x,1 y,2", second: "value,key 20,y 10,x"},
 		{what: "a column, and grown", first: "k,v x,1 y,2", second: "k,v x,10 y,20 z,30"},
+		{what: "a column, with a row removed", first: "k,v x,1 y,2 z,3", second: "k,v x,10 z,30"},
+		{what: "a column, with rows removed and inserted", first: numbered(0, 200, 0), second: numbered(5, 210, 0.5)},
 		{what: "reordered columns with one old row", first: "k,v x,1 y,2 z,3", second: "v,k 9,q 2,y"},
 		{what: "an added column", first: "k,v x,1 y,2", second: "k,w,v x,7,1 y,8,2"},
 		{what: "an added column of ids", first: "k,v x,1 y,2", second: "id,k,v 7,x,1 8,y,2", id: "id"},
@@ -252,6 +261,7 @@ func TestACopyWithACorrectionInEveryRowIsRefused(t *testing.T) {
 
 		{what: "the next month", first: sales, second: "day,shop,net,gross,unit 2026-04-01,a,5,6,EUR 2026-04-02,b,20,24,EUR 2026-04-03,c,15,18,EUR", isNew: true},
 		{what: "the next report", first: "day,code,city,n 2026-03-01,a,Ulm,1 2026-03-01,b,Hof,2", second: "day,code,city,n 2026-03-02,a,Ulm,3 2026-03-02,b,Hof,4", isNew: true},
+		{what: "mostly other keys", first: numbered(0, 200, 0), second: numbered(150, 350, 0.5), isNew: true},
 		{what: "one sensor", first: "k,v x,1 x,2", second: "k,v x,3 x,4", isNew: true},
 	} {
 		eventType := fmt.Sprint("type", n)

@@ -2,8 +2,9 @@ package table
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
-	"hash/maphash"
 	"strings"
 	"unicode/utf8"
 
@@ -19,7 +20,11 @@ import (
 // Releases before 0.8 read any file that was not UTF-8 as Windows-1252. So a stored character of that code page may
 // stand for any character outside ASCII, and marks do not tell such characters apart.
 
-var markSeed = maphash.MakeSeed()
+// hashOfWord is the same in each run, so that a repeated command comes to the same result.
+func hashOfWord(word []byte) uint64 {
+	sum := sha256.Sum256(word)
+	return binary.BigEndian.Uint64(sum[:])
+}
 
 // StoredMark returns the mark of a stored event.
 func StoredMark(e *event.Event) uint64 { return markOf(e, isWestern) }
@@ -38,7 +43,7 @@ func isWestern(r rune) bool {
 }
 
 func markOf(e *event.Event, isUnknown func(rune) bool) uint64 {
-	mark := maphash.Bytes(markSeed, append(appendWord(nil, e.Type, isUnknown), 0)) // with the 0, it differs from a value
+	mark := hashOfWord(append(appendWord(nil, e.Type, isUnknown), 0)) // with the 0, it differs from a value
 	walkData(e, func(s scalar) { mark += hashOfWords(s.cell(), isUnknown) })
 	return mark
 }
@@ -55,7 +60,7 @@ func walkData(e *event.Event, visit func(scalar)) {
 func hashOfWords(cell string, isUnknown func(rune) bool) (sum uint64) {
 	var room [64]byte
 	for word := range strings.SplitSeq(strings.TrimSpace(cell), " ") {
-		sum += maphash.Bytes(markSeed, appendWord(room[:0], word, isUnknown))
+		sum += hashOfWord(appendWord(room[:0], word, isUnknown))
 	}
 	return sum
 }
