@@ -167,6 +167,17 @@ func TestANodeThatCouldCreateASecondClusterRefusesToGrow(t *testing.T) {
 		c.start("n1")
 		c.start("n2")
 		c.eventuallyMembers("n1 n2")
+
+		// An earlier release has let such a node grow.
+		c.end("n1", false)
+		c.tune = func(name string, cfg *consensus.Config) { cfg.StaysAlone = name == "n1" }
+		if _, err := c.startToFail("n1"); err == nil || !strings.Contains(err.Error(), "replace 'peers' with 'join'") {
+			t.Errorf("got %v, want a refusal", err)
+		}
+		c.end("n1", false)
+		c.tune = nil
+		c.start("n1")
+		c.eventually("all are ready", c.allReady)
 	})
 }
 

@@ -114,26 +114,3 @@ func TestAStuckReplacementDoesNotBlockAnotherOne(t *testing.T) {
 		c.eventuallyMembers("n1 n2 n3")
 	})
 }
-
-func TestAMemberWhosePeersNamesOnlyItselfSaysSo(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c := onlyFirst(t, "n1")
-		defer c.endAll()
-		expect := func(name string, warned bool) {
-			t.Helper()
-			c.eventually("all are ready", c.allReady)
-			status, err := c.node(name).Status()
-			if err != nil || len(status.Alarms) > 0 || strings.Contains(strings.Join(status.Warnings, ""), "'peers'") != warned {
-				t.Errorf("%s has the warnings %q and the alarms %q, %v", name, status.Warnings, status.Alarms, err)
-			}
-		}
-		expect("n1", false)
-		c.join("n2")
-		expect("n1", true)
-		expect("n2", false)
-		c.end("n1", false)
-		c.start("n1") // with join
-		expect("n1", false)
-	})
-}

@@ -80,11 +80,12 @@ func (ms *members) strayError(s stray) error {
 		ErrForeignDisk, s.Caller, s.Member, ms.env.ServerID, ms.self.name, strayFile)
 }
 
-// peersWarnings returns a warning if this node would create a second cluster after losing its disk.
-func (ms *members) peersWarnings(servers []raft.Server) []string {
-	if ms.self.seeds != nil || len(ms.self.peers) != 1 || len(servers) < 2 {
+// refuseLonePeer returns an error if this node is one of several members, but would create a second cluster after losing
+// its disk. A node with such settings refuses to add members, so only an edit or an earlier release leads here.
+func (ms *members) refuseLonePeer() error {
+	if !ms.self.staysAlone || len(ms.env.Raft.Load().GetConfiguration().Configuration().Servers) < 2 {
 		return nil
 	}
-	return []string{"the setting 'peers' names only this node, so the node would create a second cluster if it lost its disk; " +
-		"replace 'peers' with 'join' and the API URLs of the other nodes, and restart the node"}
+	return errors.New("the setting 'peers' names only this node, but its cluster has more members, so the node would create a second " +
+		"cluster if it lost its disk; replace 'peers' with 'join' and the API URLs of the other nodes")
 }

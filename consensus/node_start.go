@@ -41,7 +41,7 @@ func (n *Node) prepare() error {
 	return n.members.findCluster()
 }
 
-// startRaft starts Raft and the loops that need it.
+// startRaft starts Raft and the loops that need it. Only then are the members known.
 func (n *Node) startRaft() error {
 	n.env.SetWaiting("raft is starting")
 	r, err := n.files.StartRaft()
@@ -60,5 +60,5 @@ func (n *Node) startRaft() error {
 	go n.reads.MakeUpAbsences(r)
 	go n.members.discoverPeers()
 	go n.members.driveChanges()
-	return nil
+	return n.members.refuseLonePeer()
 }

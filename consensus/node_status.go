@@ -137,7 +137,7 @@ func (n *Node) addMembers(s *Status, r *raft.Raft) error {
 	for _, trip := range n.health.RoundTrips(servers, reports) {
 		s.RoundTrips = append(s.RoundTrips, RoundTrip(trip))
 	}
-	s.Warnings = append(n.cfg.timeoutWarnings(s.RoundTrips), n.members.peersWarnings(servers)...)
+	s.Warnings = n.cfg.timeoutWarnings(s.RoundTrips)
 	for _, server := range servers {
 		m := MemberStatus{
 			ServerID:    string(server.ID),
