@@ -98,6 +98,7 @@ type foreignStart struct {
 	Trace        bool            `json:"trace,omitempty"`
 	Rules        uint32          `json:"rules,omitempty"`
 	Defaults     string          `json:"defaults,omitempty"`
+	Feature      uint32          `json:"feature,omitempty"`
 }
 
 // news tells the SDK that an operation has ended, that an update has arrived, or that the run is canceled.
@@ -155,6 +156,7 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 		t.Start = &foreignStart{
 			Workflow: m.def.name, Version: m.def.version, ID: m.run.ID, Seed: m.begun.Seed, Position: strconv.FormatUint(uint64(m.position), 10),
 			Input: m.begun.Input, Memo: m.begun.Memo, Parent: m.begun.Parent, Trace: c.trace != nil, Defaults: replayrules.DefaultsOf(m.rules()),
+			Feature: m.run.Feature,
 		}
 		if at := m.begun.ScheduledFor; !at.IsZero() {
 			t.Start.ScheduledFor = at.UnixMilli()

@@ -34,6 +34,7 @@ from ._internal.workflows.futures import Future, Operation, Sending, Task
 from ._internal.workflows.loop import running_loop
 from ._internal.workflows.mistakes import check_wait, check_work
 from ._internal.workflows.replay_checks import condition_holds
+from ._internal.workflows.sent_values import sent as _sent
 from ._internal.workflows.signals import receive_batch, take_signal
 from ._internal.workflows.unfinished import OWED, compensation_name, mark_losers
 from ._internal.workflows.waits import Watch, begin_race
@@ -365,8 +366,9 @@ def signal(run: Run | str, name: str, input: Any = None) -> Future[None]:
 
     input: The signal's value, which is sent as JSON.
     """
-    command = {"op": "signal", "id": run if isinstance(run, str) else run.id, "name": name, "value": input}
-    return Sending(_copy("signal"), command, lambda _: None)
+    copy = _copy("signal")
+    command = {"op": "signal", "id": run if isinstance(run, str) else run.id, "name": name, "value": _sent(copy, input)}
+    return Sending(copy, command, lambda _: None)
 
 
 @checked
@@ -376,7 +378,8 @@ def emit_at(at: datetime, stream: str, event: AnyEvent) -> Future[None]:
     if event.id or event.source or event.attributes or isinstance(event.data, bytes):
         raise ValueError("an event of emit_at has only a type and JSON data: for more, use AppendLater in a step")
     command = {"op": "emit", "name": event.type, "stream": stream, "atMs": int(encode_time(at) or 0) // 1_000_000}
-    return Sending(_copy("emit_at"), {**command, "value": event.data}, lambda _: None)
+    copy = _copy("emit_at")
+    return Sending(copy, {**command, "value": _sent(copy, event.data)}, lambda _: None)
 
 
 @checked
@@ -399,10 +402,12 @@ def request(
     retry: The retry policy.
     """
     options = present(stream=stream, subject=subject, timeoutMs=milliseconds(timeout))
-    command = {"op": "request", "name": type, **_value("value", data), **options, **present(retry=encode_retry(retry))}
+    options.update(present(retry=encode_retry(retry)))
     origin = Origin("request " + type)
     check_work("flow.request")
-    return Operation(_copy("request"), command, lambda v: decode(v, returns or Any, "response to " + type), False, origin)
+    copy = _copy("request")
+    command = {"op": "request", "name": type, **_value("value", _sent(copy, data)), **options}
+    return Operation(copy, command, lambda v: decode(v, returns or Any, "response to " + type), False, origin)
 
 
 @checked

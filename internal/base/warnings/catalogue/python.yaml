@@ -22,5 +22,5 @@ warnings:
 
   - code: unset-fields
     in: [python]
-    meaning: The unset fields of a Pydantic model [arrive as set](sdk/values-python.md#unset-fields) if their default is not `None`, or if workflow code sends them in a signal, a request or an event. A partial update may then overwrite data.
+    meaning: The unset fields of a Pydantic model [arrive as set](sdk/values-python.md#unset-fields) if their default is not `None`, or if an open run has sent them so before. A partial update may then overwrite data.
     remedy: Send `model_dump(mode="json", exclude_unset=True)` as a `dict`.

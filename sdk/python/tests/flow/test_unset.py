@@ -1,4 +1,4 @@
-"""The unset fields of a Pydantic model stay unset, unless a run has older rules or a replay compares them."""
+"""The unset fields of a Pydantic model stay unset, unless a run has older rules or its history has them."""
 
 import unittest
 from dataclasses import dataclass
@@ -7,7 +7,7 @@ from typing import Optional, Union
 import edri
 from edri import flow
 from edri._internal.operations.idempotency import digest
-from playing import CURRENT_RULES, cluster_with_rules
+from playing import CURRENT_RULES, Player, cluster_with_rules
 from pydantic import BaseModel, Field
 
 
@@ -84,16 +84,49 @@ class Unset(unittest.TestCase):
                 self.assertEqual(client.get("patch").value, sent)
                 self.assertEqual(client.call(edri.Event("patch", patch)).data, [sent])
 
-    def test_workflow_code_sends_all_fields_as_its_history_has_them(self) -> None:
+    def test_models_keep_their_unset_fields_when_workflow_code_sends_them(self) -> None:
         app = edri.App()
 
+        @app.handler("names", types="patch")
+        def handle(patch: Patch) -> list[str]:
+            return names(patch)
+
         @app.workflow()
-        async def code() -> list[str]:
-            await flow.signal("r", "patch", Patch(name="a"))
-            return names(await flow.receive("patch", Patch))
+        async def code() -> list[list[str]]:
+            patch = Patch(name="a")
+            flow.on_query("patch", lambda: patch)
+            flow.on_update("patch", lambda: patch)
+            await flow.signal("r", "patch", patch)
+            await flow.emit_at(flow.now(), "patches", edri.Event("patched", patch))
+            got = [names(await flow.receive("patch", Patch)), await flow.request("patch", patch)]
+            await flow.receive("end")
+            await flow.sleep(60)  # the event is due
+            return got
 
         with cluster_with_rules(app, CURRENT_RULES) as cluster:
-            self.assertEqual(cluster.result(cluster.client.start(code, id="r")), ["name", "plan"])
+            run = cluster.client.start(code, id="r")
+            self.assertEqual(cluster.client.update(run, "patch"), {"name": "a"})
+            self.assertEqual(cluster.client.query(run, "patch"), {"name": "a"})
+            cluster.client.signal(run, "end")
+            self.assertEqual(cluster.result(run), [["name"], ["name"]])
+            self.assertEqual([event.data for event in cluster.client.read("patches")], [{"name": "a"}])
+            self.assertEqual(cluster.client.query(run, "patch"), {"name": "a"})  # replays the ended run
+
+    def test_a_history_without_the_mark_and_a_held_level_get_all_fields(self) -> None:
+        async def code() -> None:
+            await flow.signal("r", "patch", Patch(name="a"))
+
+        whole, marked = [{"name": "a", "planId": None}], [None, {"name": "a"}]
+        for start, turn, values in (
+            ({"feature": 8}, {}, marked),
+            ({"feature": 7}, {}, whole),
+            ({"feature": 8}, {"replay": True}, whole),
+            ({}, {"replay": True, "marks": {"edri.unset": 1}}, marked),
+        ):
+            player = Player(code)
+            self.addCleanup(player.close)
+            commands = player.turn(start=player.begin(rules=CURRENT_RULES, **start), **turn)
+            self.assertEqual([command.get("value") for command in commands], values)
 
     def test_models_keep_their_unset_fields_on_their_way_to_a_run(self):
         app = edri.App()

@@ -1,7 +1,7 @@
 """Keeps the unset fields of Pydantic models unset, so that a partial update stays one.
 
-A run with older rules writes all fields. Other workflow code omits them only in inputs and results, because a replay
-compares its signals, requests and events with a history that may have all fields.
+A run with older rules writes all fields. A replay compares the signals, requests and events of workflow code with a
+history that may have all fields, so these need a version mark: see workflows/sent_values.py.
 """
 
 from __future__ import annotations

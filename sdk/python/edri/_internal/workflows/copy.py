@@ -27,6 +27,7 @@ from ..runtime.interpreter_bytecode import place_of_function
 from ..runtime.user_lines import place_of_error, with_place
 from ..values.corrections_stored import MARK
 from ..values.encode import encode_input, encode_public, to_json
+from ..values.pydantic_unset import keeping_unset
 from ..warnings.warn import warn_here
 from .branches import Branches
 from .cleanup import CHANGE
@@ -344,7 +345,7 @@ class Copy(Loop):
             handler, _ = _handler(self.updates, "update", update["name"])
             arguments = handler.arguments(update.get("input"), "input of update " + update["name"])
             result = await self.call(handler.call, *arguments)
-            answer = encode_public(result, handler.result_type, "result of update " + update["name"])
+            answer = keeping_unset(encode_public, result, handler.result_type, "result of update " + update["name"])
             self.do({"op": "answer", "id": update["id"], "value": answer})
         except BaseException as error:  # noqa: BLE001
             if self.stopping and not self._canceled and isinstance(error, asyncio.CancelledError):
@@ -358,7 +359,8 @@ class Copy(Loop):
         what = f"input of {kind} {name}"
         if kind == "query":
             query = _handler(self.queries, kind, name)
-            return encode_public(query.call(*query.arguments(value, what)), query.result_type, "result of query " + name)
+            result = query.call(*query.arguments(value, what))
+            return keeping_unset(encode_public, result, query.result_type, "result of query " + name)
         if kind == "update":
             handler, validate = _handler(self.updates, kind, name)
             arguments = handler.arguments(value, what)
