@@ -52,7 +52,8 @@ func Start(service string, logger *slog.Logger) (stop func()) {
 	if err != nil { // self has the attributes that are valid
 		warn(err)
 	}
-	provider := sdk.NewTracerProvider(sdk.WithResource(self), sdk.WithIDGenerator(ids{}), sdk.WithBatcher(otlptrace.NewUnstarted(newUploader(to))))
+	batcher := sdk.WithBatcher(otlptrace.NewUnstarted(newUploader(to)), sdk.WithExportTimeout(longestUpload))
+	provider := sdk.NewTracerProvider(sdk.WithResource(self), sdk.WithIDGenerator(ids{}), batcher)
 	otel.SetTracerProvider(provider)
 	otel.SetTextMapPropagator(propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{}))
 	Use(provider)

@@ -27,6 +27,8 @@ import (
 const (
 	firstRetry     = 500 * time.Millisecond
 	maxAnswerBytes = 64 << 10
+	// longestUpload bounds the time for a batch, with the delays that the collector asks for.
+	longestUpload = 5 * time.Minute
 )
 
 // uploader sends batches to the collector. OpenTelemetry's own uploaders link gRPC's library, even for HTTP.
@@ -75,22 +77,26 @@ func (u *uploader) Stop(context.Context) error {
 	return nil
 }
 
-// UploadTraces implements otlptrace.Client. It retries until the timeout.
+// UploadTraces implements otlptrace.Client. It retries until the timeout, which leaves out the delays that the collector
+// asks for. ctx bounds these.
 func (u *uploader) UploadTraces(ctx context.Context, batch []*otlp.ResourceSpans) error {
-	ctx, cancel := context.WithTimeout(ctx, u.timeout)
-	defer cancel()
 	send := u.post
 	if u.grpc != nil {
 		send = u.call
 	}
-	pauses := timing.Backoff{First: firstRetry, Max: u.timeout}
+	deadline, pauses := time.Now().Add(u.timeout), timing.Backoff{First: firstRetry, Max: u.timeout}
 	for {
-		err := send(ctx, &otlp.TracesData{ResourceSpans: batch})
+		attempt, cancel := context.WithDeadline(ctx, deadline)
+		err := send(attempt, &otlp.TracesData{ResourceSpans: batch})
+		cancel()
 		if err == nil {
 			return nil
 		}
-		if t, ok := err.(temporary); ok && timing.Sleep(ctx, max(t.after, timing.Jitter(pauses.Next()))) == nil {
-			continue
+		if t, ok := err.(temporary); ok {
+			deadline = deadline.Add(t.after)
+			if pause := max(t.after, timing.Jitter(pauses.Next())); pause < time.Until(deadline) && timing.Sleep(ctx, pause) == nil {
+				continue
+			}
 		}
 		return fmt.Errorf("send spans to %s by %s: %w", u.url.Host, u.protocol, err)
 	}

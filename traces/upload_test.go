@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"connectrpc.com/connect"
@@ -56,4 +57,30 @@ func TestTheRetryableCodesOfGRPCAreRetriedAfterTheCollectorsDelay(t *testing.T) 
 			}
 		})
 	}
+}
+
+// throttling asks for a minute's delay in its first answer.
+type throttling struct{ calls int }
+
+func (c *throttling) RoundTrip(*http.Request) (*http.Response, error) {
+	c.calls++
+	if c.calls > 1 {
+		return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+	}
+	return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"60"}}, Body: http.NoBody}, nil
+}
+
+func TestADelayOfTheCollectorMayExceedTheTimeout(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, err := readSettings(environment("_ENDPOINT=http://127.0.0.1:1"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		u, began := newUploader(s), time.Now()
+		u.http.Transport = &throttling{}
+		if err := u.UploadTraces(t.Context(), nil); err != nil || time.Since(began) != time.Minute {
+			t.Errorf("got %v after %v, want success after a minute", err, time.Since(began))
+		}
+	})
 }
