@@ -7,21 +7,29 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/ui/console"
 )
 
 // sessionCheckWithin is how long a request of the console waits for its node to catch up with the leader.
-const sessionCheckWithin = 500 * time.Millisecond
+const sessionCheckWithin = 2 * time.Second
 
 // consoleSessions keeps the console's sessions in the replicated state.
 //
 // While the feature level is held below feature.ConsoleSessions, nothing can be stored. A session then has an empty
 // secret, and ends when the level rises.
 type consoleSessions struct {
-	node   *consensus.Node
+	node   sessionNode
 	rights *rights
+}
+
+// sessionNode is the part of consensus.Node that sessions use.
+type sessionNode interface {
+	access.Proposer
+	View() *core.View
+	Await(ctx context.Context, linearizable bool, min event.Position) error
 }
 
 var _ console.Sessions = consoleSessions{}
@@ -47,25 +55,28 @@ func (c consoleSessions) Begin(ctx context.Context, id [32]byte, principal strin
 }
 
 // Secret implements console.Sessions. The node first catches up, so that it knows of a login or a logout at another
-// node. If it has no leader, it goes by its own state, as it does for tokens.
+// node. If it cannot, it goes by its own state only for as long as it does so for tokens.
 func (c consoleSessions) Secret(ctx context.Context, id [32]byte) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, sessionCheckWithin)
 	defer cancel()
 	behind := c.node.Await(ctx, true, 0)
 	secret, open := c.rights.SessionSecret(id)
+	open = open || !c.areStored()
 	switch {
-	case open || !c.areStored():
-		return secret, nil
-	case behind != nil:
+	case behind != nil && (!open || c.rights.Behind() || c.rights.Outdated()):
 		return "", event.Errorf(event.CodeUnavailable, "this node cannot check the session now: %s", event.AsError(behind).Message)
+	case !open:
+		return "", event.Errorf(event.CodeUnauthenticated, "the session has ended")
 	}
-	return "", event.Errorf(event.CodeUnauthenticated, "the session has ended")
+	return secret, nil
 }
 
 // End implements console.Sessions.
 func (c consoleSessions) End(ctx context.Context, id [32]byte) error {
 	if !c.areStored() {
-		return nil
+		if err := c.node.Await(ctx, true, 0); err != nil || !c.areStored() { // the level may have just risen
+			return err
+		}
 	}
 	return access.EndSession(ctx, c.node, id)
 }

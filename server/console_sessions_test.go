@@ -1,14 +1,18 @@
 package server
 
 import (
+	"context"
 	"crypto/rand"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 )
@@ -28,6 +32,12 @@ func (u *consoleUser) copied() *consoleUser {
 	return &consoleUser{gate: u.gate, web: http.Client{Jar: jar}, ticket: u.ticket}
 }
 
+// logOut returns the console's complaint, if it has one.
+func (u *consoleUser) logOut(node string) string {
+	_, problem := u.request(http.MethodPost, node+"/console/logout", nil)
+	return problem
+}
+
 func (u *consoleUser) createsToken(node string) bool {
 	_, answer := u.request(http.MethodPost, node+"/console/do/token.create", url.Values{"name": {"made"}, "once": {rand.Text()}})
 	return strings.Contains(answer, access.TokenPrefix)
@@ -37,7 +47,9 @@ func TestAfterALogoutEveryNodeRefusesTheSavedSession(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	nodes := clusterOfThree(t)
-	g := &gate{T: t, running: nodes[0].running, ctx: t.Context(), tokens: map[string]string{}}
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	g := &gate{T: t, running: nodes[0].running, ctx: ctx, tokens: map[string]string{}}
 	g.admin = g.as("")
 	g.bind("ann", access.Admin)
 	g.admin = g.as("ann")
@@ -47,18 +59,45 @@ func TestAfterALogoutEveryNodeRefusesTheSavedSession(t *testing.T) {
 	for i, node := range nodes {
 		user := g.logIn(node.URL(), g.tokens["ann"])
 		saved := user.copied()
-		if !saved.createsToken(nodes[(i+1)%3].URL()) {
-			t.Fatal("a new session does not work at another node")
-		}
-		user.request(http.MethodPost, node.URL()+"/console/logout", nil)
+		await(g.ctx, t, "the session works at another node", func() bool { return saved.createsToken(nodes[(i+1)%3].URL()) })
+		await(g.ctx, t, "the logout succeeds", func() bool { return user.logOut(node.URL()) == "" })
 		for _, at := range nodes {
-			if _, page := saved.request(http.MethodGet, at.URL()+"/console/access", nil); !strings.Contains(page, "Your session has ended") || saved.createsToken(at.URL()) {
+			if _, page := saved.request(http.MethodGet, at.URL()+"/console/access", nil); strings.Contains(page, "token/ann") || saved.createsToken(at.URL()) {
 				t.Errorf("after a logout at node %d, the session works at %s", i, at.URL())
 			}
 		}
 	}
-	if _, err := g.admin.Access(g.ctx); err != nil || !other.createsToken(g.URL()) {
-		t.Errorf("the logouts have ended the token or its other session: %v", err)
+	must[client.Identity](t)(g.admin.Identity(g.ctx))
+	await(g.ctx, t, "the token's other session works", func() bool { return other.createsToken(g.URL()) })
+}
+
+func TestANodeThatHasNotCaughtUpAcceptsNoSession(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	sessions, id := consoleSessions{g.node, newRights(g.machines.Access, g.node, nil, false)}, [32]byte{1}
+	must[string](t)(consoleSessions{g.node, g.rights}.Begin(g.ctx, id, "token/admin"))
+	_, err := consoleSessions{unreachableLeader{g.node}, sessions.rights}.Secret(g.ctx, id)
+	codeIs(t, "a session at a node that has just started", err, event.CodeUnavailable)
+	must[string](t)(sessions.Secret(g.ctx, id))
+}
+
+// unreachableLeader is a node that cannot catch up.
+type unreachableLeader struct{ *consensus.Node }
+
+func (unreachableLeader) Await(context.Context, bool, event.Position) error {
+	return event.Errorf(event.CodeUnavailable, "no leader is known")
+}
+
+func TestAHeldFeatureLevelStoresNoSession(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	cfg := single(t)
+	cfg.HoldFeatureLevel = true
+	g := newGateOf(t, cfg)
+	user := g.logIn(g.URL(), g.tokens[access.Admin])
+	if stored := (consoleSessions{g.node, g.rights}).areStored(); stored || !user.createsToken(g.URL()) || user.logOut(g.URL()) != "" {
+		t.Errorf("a session does not work at a held level; sessions are stored: %v", stored)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/worker/host"
 )
 
@@ -72,4 +74,12 @@ func (c hostCollector) Collect(ch chan<- prometheus.Metric) {
 	workers, bytes := c.host.Load()
 	ch <- prometheus.MustNewConstMetric(descHostWorkers, prometheus.GaugeValue, float64(workers))
 	ch <- prometheus.MustNewConstMetric(descHostBytes, prometheus.GaugeValue, float64(bytes))
+}
+
+// hostAlarms shows the host's alarms at its node.
+type hostAlarms struct{ *consensus.Node }
+
+// WorkflowAlarm implements host.Alarms.
+func (a hostAlarms) WorkflowAlarm(subject, workflow, what string) {
+	a.PrivateAlarm(subject, core.AlarmAbout(core.Workflows, workflow, what))
 }

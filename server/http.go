@@ -21,7 +21,7 @@ import (
 // names by which browsers may reach it over loopback.
 func (s *Server) openHTTP(hosts []string) error {
 	s.host = host.New(s.logger)
-	s.host.Alarms = s.node
+	s.host.Alarms = hostAlarms{s.node}
 	registry, err := newRegistry(s.node.Status, s.machines.Router.Stats, append(s.latencies, quarantineCollector{s.node}, archiveCollector{s.node},
 		&timesCollector{s.node, s.machines.Schedules}, &keysCollector{s.node}, &workflowsCollector{s.node, s.machines.Workflows}, tunnelsCollector{s.machines.Tunnels}, hostCollector{s.host}, s.certs, s.clients)...)
 	if err != nil {

@@ -191,8 +191,39 @@ func useToken(t *testing.T, c *securedCluster, tab *consoleTab) {
 	tab.checkClean("operator")
 	tab.visit("event?position=1")
 	tab.checkClean("no-right")
+	works := saveSession(t, tab)
+	if !works() {
+		t.Error("the saved session does not work before the logout")
+	}
 	tab.click("[data-logout]")
 	tab.awaitText("h1", "Log in")
+	if works() {
+		t.Error("the saved session works after the logout")
+	}
+}
+
+// saveSession copies both halves of a tab's session. The result reports whether the copy shows a page.
+func saveSession(t *testing.T, tab *consoleTab) (works func() bool) {
+	cookies := make(chan string, 1)
+	neighbour := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/console/" {
+			cookies <- r.Header.Get("Cookie")
+		}
+	}))
+	defer neighbour.Close()
+	other := openConsole(t, neighbour.URL, tab)
+	other.do(chromedp.Navigate(other.base))
+	header := http.Header{"Cookie": {<-cookies}, "Edri-Console-Ticket": {tab.ask(`localStorage["edri-ticket"]`)}}
+	web := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
+	return func() bool {
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, tab.base, nil)
+		must(t, err)
+		r.Header = header
+		answer, err := web.Do(r)
+		must(t, err)
+		must(t, answer.Body.Close())
+		return answer.StatusCode == http.StatusOK
+	}
 }
 
 // visitNeighbour opens a page of another program on the console's host. The page and its program try to use the session.

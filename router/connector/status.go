@@ -335,8 +335,7 @@ func (c *Connector) list(hides func(name string) bool) (*edriv1.ListLinksRespons
 	return response, nil
 }
 
-// Stats returns the status of the links, for metrics. It omits a link if the callback returns true for its name. It
-// returns nothing unless the node leads.
+// Stats returns the status of the links, for metrics. It returns nothing unless the node leads.
 func (c *Connector) Stats() ([]*edriv1.Link, error) {
 	c.mu.Lock()
 	leads := c.leads

@@ -104,8 +104,8 @@ func TestAHostThatIsCutOffSendsItsWorkerOnInTime(t *testing.T) {
 // alarms has the text of the one alarm.
 type alarms struct{ text atomic.Value }
 
-func (a *alarms) Alarm(_, what string) { a.text.Store(what) }
-func (a *alarms) ClearAlarm(string)    { a.text.Store("") }
+func (a *alarms) WorkflowAlarm(_, _, what string) { a.text.Store(what) }
+func (a *alarms) ClearAlarm(string)               { a.text.Store("") }
 
 func (a *alarms) after(d time.Duration) string {
 	<-time.After(d)

@@ -14,7 +14,7 @@ const lateAlarmLasts = time.Hour
 
 // Alarms are those of the node in which a host runs.
 type Alarms interface {
-	Alarm(subject, what string)
+	WorkflowAlarm(subject, workflow, what string)
 	ClearAlarm(subject string)
 }
 
@@ -28,7 +28,8 @@ func (r *run) SucceededLate(a *foreign.Attempt) {
 		return
 	}
 	subject := "abandoned step of " + workflow
-	h.Alarms.Alarm(subject, fmt.Sprintf("an abandoned step of workflow %s has succeeded, and its run does not know that; the node's log names the run", workflow))
+	text := fmt.Sprintf("an abandoned step of workflow %s has succeeded, and its run does not know that; the node's log names the run", workflow)
+	h.Alarms.WorkflowAlarm(subject, workflow, text)
 	if timer := h.lateAlarms[subject]; timer != nil {
 		timer.Reset(lateAlarmLasts)
 		return

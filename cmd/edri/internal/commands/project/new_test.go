@@ -117,6 +117,9 @@ func TestAManifestNamesTheSDKOnlyWithItsAddress(t *testing.T) {
 		if manifest := project[manifests[c.language]]; !strings.Contains(manifest, c.want) {
 			t.Errorf("--sdk %q: want %s in:\n%s", c.from, c.want, manifest)
 		}
+		if c.language == "typescript" && !strings.Contains(project[".npmrc"], "\nallow-git=root\n") {
+			t.Errorf("npm 12 would take no SDK from git, with the settings:\n%s", project[".npmrc"])
+		}
 		clones := strings.Contains(project["Makefile"], "git clone --depth 1 "+git)
 		if clones != (c.language == "go" && c.from == git) {
 			t.Errorf("%s with --sdk %q has the Makefile:\n%s", c.language, c.from, project["Makefile"])
