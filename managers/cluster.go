@@ -201,7 +201,6 @@ type Append struct {
 	// event must stay a duplicate, although its due time differs.
 	GeneratedID bool
 	// FailIfDuplicate refuses the commit with the error exists if the event is a duplicate. A workflow worker sets it if the
-	// step has chosen the id, and has other changes that a repeat would apply again. A tunnel's handler sets it for a commit
-	// that each attempt repeats.
+	// step has chosen the id, and has other changes that a repeat would apply again.
 	FailIfDuplicate bool
 }

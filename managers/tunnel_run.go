@@ -28,6 +28,7 @@ type served struct {
 	encode   func(*Effects) ([][]byte, error)
 	last     Effects // what EffectsFrom returns; committed when the handler returns
 	guard    retryGuard
+	openings openings
 }
 
 // complete returns effects for frames.End, or nil if there are none.

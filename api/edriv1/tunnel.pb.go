@@ -362,6 +362,8 @@ type WriteTunnel struct {
 	Mark *TunnelMark     `protobuf:"bytes,6,opt,name=mark,proto3" json:"mark,omitempty"`
 	End  WriteTunnel_End `protobuf:"varint,7,opt,name=end,proto3,enum=edri.v1.WriteTunnel_End" json:"end,omitempty"`
 	// Why it ends; cut at 1 KiB. With PROBLEM, the problem as JSON of at most 8 KiB.
+	// With NONE, a kept tunnel's handler can name its commit here. From feature level 8, the operation
+	// fails with exists if a commit with that name has taken effect in the tunnel.
 	Reason string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
 	// With FAIL: the wait before the next attempt, in nanoseconds; 0: the subscription's backoff.
 	Delay int64 `protobuf:"varint,9,opt,name=delay,proto3" json:"delay,omitempty"`

@@ -85,7 +85,7 @@ func (e *End) startBatchLocked() {
 	go func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		if err := e.commitLocked(ctx, nil, e.commit.mark, nil); err != nil && !e.commit.refused && !e.ended {
+		if err := e.commitLocked(ctx, "", nil, e.commit.mark, nil); err != nil && !e.commit.refused && !e.ended {
 			e.stopLocked(err)
 		}
 	}()
@@ -117,13 +117,13 @@ func (e *End) writeLocked(frames []Frame, mark Mark, end Ending) []byte {
 }
 
 // commitLocked commits the queue and more frames behind it, and gives up the turn. It unlocks meanwhile.
-func (e *End) commitLocked(ctx context.Context, more []Frame, mark Mark, effects Effects) error {
+func (e *End) commitLocked(ctx context.Context, name string, more []Frame, mark Mark, effects Effects) error {
 	c, s := &e.commit, &e.out
 	if e.cfg.Kept && len(s.queue)+len(more) > 0 {
 		c.began, c.answers = time.Now(), false
 	}
 	last := s.sent.Frames
-	w := e.writeLocked(append(slices.Clip(s.queue), more...), mark, Ending{})
+	w := e.writeLocked(append(slices.Clip(s.queue), more...), mark, Ending{Reason: name})
 	e.mu.Unlock()
 	err := e.send(ctx, w, effects)
 	e.mu.Lock()
@@ -163,7 +163,7 @@ func (e *End) send(ctx context.Context, write []byte, effects Effects) error {
 		case event.CodeOutcomeUnknown:
 			unknown = err
 		case event.CodeNoSpace:
-		case event.CodeCheckFailed, event.CodeAlreadyAnswered:
+		case event.CodeCheckFailed, event.CodeAlreadyAnswered, event.CodeExists:
 			return err // apply has seen that the batch is new
 		case event.CodeStaleToken:
 			if effects == nil {
@@ -213,6 +213,20 @@ func (e *End) Continue() int {
 // writes all output with the messages out. In a live tunnel, out is sent afterwards. If the effects are
 // refused, neither the mark nor out takes effect, and the tunnel goes on.
 func (e *End) Commit(through uint64, effects Effects, out []Frame) error {
+	return e.commitNamed("", through, effects, out)
+}
+
+// CommitOnce is Commit for an opening commit; see Place. If any attempt has made a commit with the same name, it
+// succeeds without effect.
+func (e *End) CommitOnce(name string, through uint64, effects Effects) error {
+	err := e.commitNamed(name, through, effects, nil)
+	if event.CodeOf(err) == event.CodeExists { // a refused effect gives check_failed
+		return nil
+	}
+	return err
+}
+
+func (e *End) commitNamed(name string, through uint64, effects Effects, out []Frame) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.awaitComparisonLocked()
@@ -231,7 +245,7 @@ func (e *End) Commit(through uint64, effects Effects, out []Frame) error {
 		return err
 	}
 	e.commit.exclusive = e.cfg.Kept
-	err = e.commitLocked(e.takeTurnLocked(), out, e.markLocked(through, &sent), effects)
+	err = e.commitLocked(e.takeTurnLocked(), name, out, e.markLocked(through, &sent), effects)
 	for e.commit.refused && e.overLocked() == nil {
 		e.changed.Wait()
 	}

@@ -23,7 +23,7 @@ const (
 // Ending is a Verb with its arguments.
 type Ending struct {
 	Verb   Verb
-	Reason string // of Problem: the problem as JSON
+	Reason string // of Problem: the problem as JSON; without a verb: the name of the commit
 	Delay  time.Duration
 }
 

@@ -27,6 +27,7 @@
 //	key             row
 //	't' BE8 id      the tunnel, see row.go
 //	'd' BE8 id      the delivery that its last handler took over, while the tunnel is open
+//	'c' BE8 id hash a commit with this name has taken effect; a timer deletes the row at the tunnel's greatest age
 //	'k' hash        BE8 id of the tunnel with this key
 //	'n'             uvarint number of open tunnels
 //

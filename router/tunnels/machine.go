@@ -52,8 +52,12 @@ func (m *machine) stateMachine() core.StateMachine {
 func (m *machine) Name() string { return machineName }
 
 // Fire implements timers.Owner. It ends a tunnel whose time is up, or deletes a tunnel that ended an hour ago. The
-// payload is the key under which the tunnel is stored.
+// payload is the key under which the tunnel is stored, or that of a named commit.
 func (m *machine) Fire(tx *core.Tx, _ timers.Timer, payload []byte) error {
+	if payload[0] == kindCommit {
+		tx.Delete(payload)
+		return nil
+	}
 	row, err := tx.Get(payload)
 	if err != nil {
 		return err

@@ -23,6 +23,7 @@ const (
 	kindDelivery = 'd'
 	kindKey      = 'k'
 	kindCount    = 'n'
+	kindCommit   = 'c'
 )
 
 var errRow = fmt.Errorf("%w: row of a tunnel", store.ErrCorrupt)

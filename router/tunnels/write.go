@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
 )
@@ -50,6 +51,11 @@ func (m *machine) write(tx *core.Tx, w frames.Write) ([]byte, error) {
 	if w.Handler {
 		tx.Settles(t.ID)
 	}
+	if w.Handler && t.Kept && w.Verb == 0 && w.Reason != "" && tx.Feature() >= feature.NamedTunnelCommits {
+		if err := m.useName(tx, t, w.Reason); err != nil {
+			return nil, err
+		}
+	}
 	if err := appendFrames(tx, t, side, w.Frames); err != nil {
 		return nil, err
 	}
@@ -58,6 +64,23 @@ func (m *machine) write(tx *core.Tx, w frames.Write) ([]byte, error) {
 		return nil, event.Errorf(event.CodeInvalid, "the mark is beyond the frames of tunnel %d", t.ID)
 	}
 	return nil, m.finish(tx, t, w.Ending)
+}
+
+// useName stores the name of a handler's commit, and fails if it is stored already. The name has its own timer, because
+// a tunnel can have too many names to delete in one step.
+func (m *machine) useName(tx *core.Tx, t *Tunnel, name string) error {
+	sum := sha256.Sum256([]byte(name))
+	key := append(idKey(kindCommit, t.ID), sum[:16]...)
+	row, err := tx.Get(key)
+	if err != nil {
+		return err
+	}
+	if row != nil {
+		return event.Errorf(event.CodeExists, "a commit with this name has already taken effect in tunnel %d", t.ID)
+	}
+	tx.Put(key, []byte{rowVersion})
+	m.timers.Set(tx, m, int64(t.Opened+uint64(maxAge)), key)
+	return nil
 }
 
 // appendFrames stores the messages (frames) of a tunnel's caller or handler as events. It skips messages that are

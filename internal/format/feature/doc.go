@@ -286,8 +286,10 @@ const (
 	// SuccessorTakesChildID lets a run that has continued as new start a child with the id of an earlier child that is
 	// about to be terminated.
 	SuccessorTakesChildID = 8
-	// SharedRequestIDs marks a new call, so that it keeps its effect id if its handler moves to a linked cluster.
+	// SharedRequestIDs marks a new call, so that it keeps its effect id if its handler moves. Other open requests stay behind.
 	SharedRequestIDs = 8
+	// NamedTunnelCommits stores the names that a handler gives to its commits in a kept tunnel, and refuses a repeat.
+	NamedTunnelCommits = 8
 	// DiscardedOutput makes a retry that passes on step results mark the rest of the cut-off history as discarded.
 	DiscardedOutput = 8
 	// ConsoleSessions stores the sessions of the console, so that a logout holds at every node.
