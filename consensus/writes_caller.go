@@ -218,6 +218,14 @@ func AskedBy(ctx context.Context, principal string) context.Context {
 	return context.WithValue(ctx, askerKey{}, principal)
 }
 
+type guardKey struct{}
+
+// GuardedBy returns a context in which Node.Propose begins its commit with a guard, such as an idempotency key. The
+// guard must be a valid operation, encoded as the field edri.v1.Commit.ops.
+func GuardedBy(ctx context.Context, guard []byte) context.Context {
+	return context.WithValue(ctx, guardKey{}, guard)
+}
+
 func askerOf(ctx context.Context) string {
 	principal, _ := ctx.Value(askerKey{}).(string)
 	return principal

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/consensus/internal/peercall"
@@ -13,8 +14,9 @@ import (
 // Propose executes an internal operation of a state machine, which clients may not send. It returns when this node has
 // applied the operation. Any error except outcome_unknown means that the operation was not executed.
 func (w *writes) Propose(ctx context.Context, op uint32, body []byte) error {
+	guard, _ := ctx.Value(guardKey{}).([]byte)
 	return w.execute(ctx, func(waiter uint64) []byte {
-		return core.InternalCommit(op, body, waiter)
+		return slices.Concat(guard, core.InternalCommit(op, body, waiter))
 	})
 }
 

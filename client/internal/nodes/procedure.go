@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/internal/base/abort"
+	"github.com/edri-io/edri/internal/base/callkey"
 )
 
 // Each RPC procedure is a constant of one of these types. Its value is the procedure's name, and its type gives the
@@ -88,7 +89,11 @@ func exchange(ctx context.Context, c *connect.Client[AnyFrame, AnyFrame], reques
 	if err != nil {
 		return connect.NewError(connect.CodeInternal, fmt.Errorf("marshal message: %w", err))
 	}
-	answer, err := c.CallUnary(ctx, connect.NewRequest(&AnyFrame{Bytes: encoded}))
+	call := connect.NewRequest(&AnyFrame{Bytes: encoded})
+	if key := callkey.Of(ctx); key != "" {
+		call.Header().Set(callkey.Header, key)
+	}
+	answer, err := c.CallUnary(ctx, call)
 	if err != nil {
 		return err
 	}

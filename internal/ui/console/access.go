@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/callkey"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
@@ -179,7 +180,11 @@ func createToken(v *visit, a url.Values) (outcome, error) {
 		}
 		ends = time.Now().Add(life)
 	}
-	token, err := v.client.CreateToken(v.ctx, strings.TrimSpace(a.Get("name")), ends)
+	token, err := v.client.CreateToken(callkey.With(v.ctx, v.once), strings.TrimSpace(a.Get("name")), ends)
+	if event.CodeOf(err) == event.CodeIDConflict {
+		err = event.Errorf(event.CodeExists, "this dialog has already created the token, which cannot be shown again; "+
+			"if you have not saved it, delete it and create another")
+	}
 	return outcome{Text: "Save this token now. It cannot be shown again.", Data: []byte(token)}, err
 }
 

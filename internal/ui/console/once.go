@@ -5,15 +5,12 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
-	"time"
 	"uuid"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/callkey"
 )
-
-// keyLife is how long the cluster remembers the key of an action. A dialog may stay open over a weekend.
-const keyLife = 7 * 24 * time.Hour
 
 // keyOf returns the idempotency key of an action, as a UUID. The arguments include the id of the click or the dialog.
 // So the same input in one dialog has the same key, and corrected input has another.
@@ -28,7 +25,7 @@ func keyOf(action string, a url.Values) string {
 // commitOnce commits an operation under the action's key. It has no result if an earlier request has committed it, even
 // through another node or before a restart.
 func (v *visit) commitOnce(op client.Op) (r client.OpResult, repeated bool, _ error) {
-	result, err := v.client.Commit(v.ctx, client.OnceOp(client.Once{Key: v.once, Keep: keyLife}), op)
+	result, err := v.client.Commit(v.ctx, client.OnceOp(client.Once{Key: v.once, Keep: callkey.Life}), op)
 	if _, used := client.UsedAt(err); used {
 		return r, true, nil
 	}

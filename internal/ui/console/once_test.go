@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
+	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -76,5 +77,37 @@ func TestTheSameInputTakesEffectOnceThroughAnyNode(t *testing.T) {
 	})
 	if s.Fired != 2 {
 		t.Errorf("the schedule has fired %d times, want 2", s.Fired)
+	}
+}
+
+func TestASeekAndANewTokenTakeEffectOnceThroughAnyNode(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	h := open(t)
+	ctx := t.Context()
+	restart := func() { h.handler = console.New(console.Config{Client: h.client}) }
+	seek := func(to string, status int) (generation uint64) {
+		t.Helper()
+		restart()
+		h.expect(h.do("subscription.seek", "name", "invoices", "to", to, "retype", "invoices", "once", "dialog"), status)
+		s, _ := h.client.Subscription(ctx, "invoices", client.Linearizable)
+		return s.Generation
+	}
+	seek("first", http.StatusNotFound) // a refusal does not use up the key
+	_, err := h.client.CreateSubscription(ctx, event.Subscription{Name: "invoices"}, managers.Start{First: true})
+	h.must(err)
+	first, repeat, other := seek("first", http.StatusOK), seek("first", http.StatusOK), seek("now", http.StatusOK)
+	if repeat != first || other == first {
+		t.Errorf("got the generations %d, %d and %d, want a new one only for the other input", first, repeat, other)
+	}
+
+	h.expect(h.do("token.create", "name", "reports", "once", "dialog"), http.StatusOK, "Save this token")
+	restart()
+	h.expect(h.do("token.create", "name", "reports", "once", "dialog"), http.StatusConflict, "already created the token")
+	h.expect(h.do("token.create", "name", "reports", "expires-in", "1h", "once", "dialog"), http.StatusOK, "Save this token")
+	list, err := h.client.Access(ctx)
+	h.must(err)
+	if made := slices.DeleteFunc(list.Tokens, func(t client.TokenInfo) bool { return t.Name != "reports" }); len(made) != 2 {
+		t.Errorf("got %d tokens, want 2", len(made))
 	}
 }

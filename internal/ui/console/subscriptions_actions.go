@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/callkey"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
@@ -145,7 +146,7 @@ func seekSubscription(v *visit, a url.Values) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	s, err := v.client.SeekSubscription(v.ctx, a.Get("name"), start)
+	s, err := v.client.SeekSubscription(callkey.With(v.ctx, v.once), a.Get("name"), start)
 	sentences := []string{fmt.Sprintf("%s continues %s.", s.Name, explain.PlaceText(s.Cursor))}
 	for _, warning := range s.Warnings {
 		sentences = append(sentences, "Warning: "+warning+".")

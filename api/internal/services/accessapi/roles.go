@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/internal/auth"
 	"github.com/edri-io/edri/api/internal/backend"
 	"github.com/edri-io/edri/api/internal/rpc"
+	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
@@ -37,7 +38,10 @@ func registerRoles(t *rpc.Table) {
 			if m.Ends != 0 {
 				t.Ends = time.Unix(0, m.Ends)
 			}
-			return access.AddToken(ctx, s.Config.Node, t)
+			_, err := backend.Once(ctx, hash[:], func(guard []byte) error {
+				return access.AddToken(consensus.GuardedBy(ctx, guard), s.Config.Node, t)
+			})
+			return err
 		})
 	})
 	changeAccess(t, rpcnames.AccessDeleteTokenProcedure, "edri.token.deleted", func(ctx context.Context, s *backend.Service, m *edriv1.DeleteTokenRequest) error {

@@ -58,9 +58,16 @@ func seekSubscription(ctx context.Context, s *backend.Service, f *wire.Frame[edr
 		return nil, err
 	}
 	before, _ := describeSubscription(ctx, s, request.Name) // the result only decides about warnings
-	answer, err := changeSubscription(ctx, s, ops.SeekSubscription, body, request.Name)
+	repeated, err := backend.Once(ctx, nil, func(guard []byte) error {
+		_, err := s.Execute(ctx, wire.AppendOp(guard, ops.SeekSubscription, body, nil))
+		return err
+	})
 	if err != nil {
 		return nil, err
+	}
+	answer, err := describeSubscription(ctx, s, request.Name)
+	if err != nil || repeated {
+		return answer, err
 	}
 	warnOfStart(ctx, s, answer, asked)
 	for _, warning := range seekWarnings(before, request.Start) {
