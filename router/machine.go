@@ -4,6 +4,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router/internal/deliveries"
+	"github.com/edri-io/edri/router/internal/purge"
 	"github.com/edri-io/edri/router/internal/requests"
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/timers"
@@ -17,6 +18,7 @@ type Machine struct {
 
 	deliveries deliveries.Machine
 	requests   requests.Machine
+	reports    purge.Reports
 }
 
 var _ timers.Owner = (*Machine)(nil)

@@ -1,7 +1,6 @@
 package purge
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,12 +22,12 @@ const maxPurged = 1000
 
 // Dependents implements core.StateMachine.Dependents. It returns the operations that purge the responses and
 // dead-letter reports of a stream's events.
-func Dependents(v *core.View, stream string, through event.Position) (list []core.Leftover, err error) {
-	s, err := searchAnswers(v, log.Query{Stream: stream, To: through})
-	if err != nil || len(s.events) == 0 {
+func (r *Reports) Dependents(v *core.View, stream string, through event.Position) (list []core.Leftover, err error) {
+	s := newAnswerSearch(v)
+	if s.reports, err = r.update(s); err != nil {
 		return nil, err
 	}
-	if err := s.each(log.Query{Types: []string{rows.DeadType}, From: s.events[0]}, s.addDeadLetter); err != nil {
+	if err := s.search(log.Query{Stream: stream, To: through}); err != nil {
 		return nil, err
 	}
 	// Purge the requests last. If the node stops halfway, the next purge uses them to find the remaining events.
@@ -55,9 +54,9 @@ func Dependents(v *core.View, stream string, through event.Position) (list []cor
 // answerSearch finds the responses and dead-letter reports that belong to the events that are being purged.
 type answerSearch struct {
 	view    *core.View
-	journal *log.View        // journal includes requests that a retention rule or an earlier purge has hidden.
-	events  []event.Position // that are being purged, in ascending order
-	first   event.Position   // of the first request
+	journal *log.View      // journal includes requests that a retention rule or an earlier purge has hidden.
+	reports []report       // of all dead letters; nil if only responses are sought
+	first   event.Position // of the first request
 	// The keys are the positions of the requests found so far. The value is true if the request may still get a
 	// response.
 	requests      map[event.Position]bool
@@ -67,27 +66,30 @@ type answerSearch struct {
 	found   []event.Position
 }
 
-// searchAnswers finds the responses to the requests that q selects.
-func searchAnswers(v *core.View, q log.Query) (*answerSearch, error) {
-	s := &answerSearch{
+func newAnswerSearch(v *core.View) *answerSearch {
+	return &answerSearch{
 		view: v, journal: v.Journal().WithPurged(), requests: map[event.Position]bool{},
 		byCorrelation: map[string]map[string]event.Position{}, unfound: map[event.Position]string{},
 	}
+}
+
+// search finds what belongs to the events that q selects.
+func (s *answerSearch) search(q log.Query) error {
 	if err := s.each(q, s.addEvent); err != nil {
-		return nil, err
+		return err
 	}
 	for correlation := range s.byCorrelation {
 		if err := s.each(log.Query{Correlation: correlation, From: s.first}, s.addResponse); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	// Also search by event type, because a handler may have given its response another correlation id.
 	for _, typ := range slices.Compact(slices.Sorted(maps.Values(s.unfound))) {
 		if err := s.each(log.Query{Types: []string{typ + ".response"}, From: s.first}, s.addResponse); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return s, nil
+	return nil
 }
 
 // add puts an event on the list to purge, unless the event is already deleted.
@@ -121,9 +123,8 @@ func (s *answerSearch) each(q log.Query, f func(*log.Record, *event.Header) erro
 }
 
 func (s *answerSearch) addEvent(rec *log.Record, h *event.Header) error {
-	s.events = append(s.events, rec.Position)
-	if string(h.Kind) != event.KindRequest {
-		return nil
+	if err := s.addReports(rec.Position); err != nil || string(h.Kind) != event.KindRequest {
+		return err
 	}
 	if s.first == 0 {
 		s.first = rec.Position
@@ -165,18 +166,6 @@ func (s *answerSearch) addResponse(rec *log.Record, h *event.Header) error {
 	}
 	if _, ok := s.requests[request]; ok && request < rec.Position {
 		delete(s.unfound, request)
-		s.add(rec)
-	}
-	return nil
-}
-
-func (s *answerSearch) addDeadLetter(rec *log.Record, h *event.Header) error {
-	var letter struct {
-		Position uint64 `json:",string"`
-	}
-	// If decoding fails, this is an old event from a client, and it refers to no event.
-	_ = json.Unmarshal(h.Data, &letter)
-	if _, ok := slices.BinarySearch(s.events, event.Position(letter.Position)); ok {
 		s.add(rec)
 	}
 	return nil

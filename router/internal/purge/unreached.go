@@ -17,7 +17,8 @@ func Unreached(v *core.View, purge *core.Deletion) (list []core.Unreached, _ err
 	if purge == nil {
 		return nil, nil
 	}
-	s, err := searchAnswers(v, purge.Query())
+	s := newAnswerSearch(v)
+	err := s.search(purge.Query())
 	if err != nil {
 		return nil, err
 	}
