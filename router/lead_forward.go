@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
@@ -101,6 +102,21 @@ func (d *dispatcher) staysLocal(rec *log.Record, h *event.Header, c *rows.Claims
 		}
 	}
 	return false
+}
+
+// hadLocalHandler reports whether a request stays in this cluster although its handler's subscription is deleted or
+// changed. That handler may have begun it, and it would get another effect id elsewhere.
+func hadLocalHandler(v *core.View, rec *log.Record, h *event.Header, r *Request) (bool, error) {
+	if !r.claims.Holder.IsZero() || r.call != nil && r.call.SharesID {
+		return false, nil
+	}
+	return rows.AnyFormer(v, rec.Position, func(f rows.Former) (bool, error) {
+		var s Subscription
+		if err := s.configure("former", f.Config, f.Meaning); err != nil {
+			return false, err
+		}
+		return slices.Contains(forward.Types(&s.Config.Filter), string(h.Type)) && matches(&s, h, rec.Stream, rec.Stamp, new(filter.Cache)), nil
+	})
 }
 
 // carrier chooses the member of a link's subscription that forwards a request. If there is none, it skips or postpones
@@ -248,7 +264,13 @@ func (d *dispatcher) staysLocalAt(p event.Position) (bool, error) {
 		return false, err
 	}
 	h, err := event.ScanHeader(rec.Event)
-	return err == nil && (d.staysLocal(&rec, &h, &r.claims) || d.waitsForLocal(v, &rec, &h, &r)), err
+	if err != nil {
+		return false, err
+	}
+	if d.staysLocal(&rec, &h, &r.claims) || d.waitsForLocal(v, &rec, &h, &r) {
+		return true, nil
+	}
+	return hadLocalHandler(v, &rec, &h, &r)
 }
 
 // carrierOf returns the next member of a link that can forward an in-memory (unrecorded) request, or nil. The second

@@ -76,6 +76,11 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 	var m *Member
 	if !q.Linked {
 		m = q.nextMember()
+	} else if stays, err := hadLocalHandler(v, rec, h, &request); err != nil {
+		return err
+	} else if stays {
+		d.skip(q, it)
+		return nil
 	} else if m = d.carrier(v, q, it, rec, h, &request); m == nil {
 		return nil
 	}

@@ -24,7 +24,11 @@ func New(t *timers.Table, owner timers.Owner, r *requests.Machine) Machine {
 // Fire ends the backoff of an event. It passes all other timers to the machine of requests.
 func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 	r := wire.ReadRow(payload)
-	if r.Byte() != rows.TimerWait {
+	switch kind := r.Byte(); {
+	case kind == rows.TimerFormer:
+		tx.Delete(payload)
+		return nil
+	case kind != rows.TimerWait:
 		return m.requests.Fire(tx, t, payload)
 	}
 	generation, position := r.BE8(), event.Position(r.BE8())

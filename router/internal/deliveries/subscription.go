@@ -121,6 +121,13 @@ func (m *Machine) configure(tx *core.Tx, name []byte, s rows.Subscription, confi
 			return nil, event.Errorf(event.CodeCheckFailed, "the ordering key of subscription %q changes only while nothing is pending", name)
 		}
 	}
+	same, err := subconfig.SameFilter(s.Config, config)
+	if err == nil && !same {
+		err = m.keepFormer(tx, &s)
+	}
+	if err != nil {
+		return nil, err
+	}
 	if err := keepOldFilter(tx, &s, config, byStart); err != nil {
 		return nil, err
 	}
@@ -152,6 +159,9 @@ func auditConfig(tx *core.Tx, done string, name, config []byte) error {
 func (m *Machine) Delete(tx *core.Tx, name []byte) ([]byte, error) {
 	s, err := rows.MustSubscription(tx, name)
 	if err != nil {
+		return nil, err
+	}
+	if err := m.keepFormer(tx, &s); err != nil {
 		return nil, err
 	}
 	if err := end(tx, s.Generation); err != nil {

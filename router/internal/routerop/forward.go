@@ -93,8 +93,8 @@ func DecodeWithdraw(b []byte) (Withdraw, error) {
 
 // CheckWithdraw validates the operation withdraw_request.
 func CheckWithdraw(o Withdraw) error {
-	if timeout := time.Duration(o.Timeout); timeout < 0 || timeout > maxTimeout {
-		return event.Errorf(event.CodeInvalid, "timeout %v is not within 0 and %v", timeout, maxTimeout)
+	if timeout := time.Duration(o.Timeout); timeout < 0 || timeout > MaxTimeout {
+		return event.Errorf(event.CodeInvalid, "timeout %v is not within 0 and %v", timeout, MaxTimeout)
 	}
 	return cmp.Or(event.CheckName("link", o.Link), event.CheckName("idempotency key", o.Key))
 }

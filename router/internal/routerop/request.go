@@ -7,9 +7,11 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
+// MaxTimeout is how long a request can stay open.
+const MaxTimeout = 30 * 24 * time.Hour
+
 const (
 	minTimeout     = time.Millisecond
-	maxTimeout     = 30 * 24 * time.Hour
 	defaultTimeout = 30 * time.Second
 	maxGather      = 1000
 )
@@ -71,8 +73,8 @@ func DecodeSend(b []byte) (Send, error) {
 // CheckSend validates the operation send_request.
 func CheckSend(o Send, limits *event.Limits) error {
 	switch timeout := time.Duration(o.Timeout); {
-	case timeout < minTimeout || timeout > maxTimeout:
-		return event.Errorf(event.CodeInvalid, "timeout %v is not within %v and %v", timeout, minTimeout, maxTimeout)
+	case timeout < minTimeout || timeout > MaxTimeout:
+		return event.Errorf(event.CodeInvalid, "timeout %v is not within %v and %v", timeout, minTimeout, MaxTimeout)
 	case o.Gather > maxGather:
 		return event.TooLarge("responses to gather", int64(o.Gather), maxGather)
 	}

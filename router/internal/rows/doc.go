@@ -16,6 +16,7 @@
 //	'f' BE8 generation, BE8 stamp        a replaced filter, and how many of its events are skipped
 //	'w' BE8 generation                   statistics for the warnings about its where condition
 //	'e'                                  mark of the last deletion of a subscription
+//	'v' BE8 position, hash               what a deleted or changed subscription selected up to that position
 //	'r' BE8 position                     request: state, deadline, gather, responses, claims
 //	'l' BE8 position                     call, at its first attempt; at a later attempt: a pointer to the call
 //	'h' hash of call and stream          position of a call that came over a link

@@ -42,6 +42,7 @@ const (
 	kindUsedCount    = 'c'
 	KindTarget       = 't'
 	kindTargetCount  = 'm'
+	KindFormer       = 'v'
 )
 
 // CountKey and UsedCountKey are the keys of the numbers of subscriptions and of idempotency keys.

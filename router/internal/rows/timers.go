@@ -14,4 +14,6 @@ const (
 	TimerPurge = 'p'
 	// An idempotency key expires. Payload: the key of its row, without the first byte.
 	TimerUsed = 'k'
+	// No request from the time of a former filter can be open. Payload: the key of its row, with this first byte.
+	TimerFormer = KindFormer
 )
