@@ -283,8 +283,7 @@ func waitForHistory(t *testing.T, c *cluster.Cluster, events uint64) {
 	}
 }
 
-// Those whom a node was told to join are long gone when its state is damaged, or it
-// is told of nobody any more: it remembers whom else to ask.
+// The nodes in a member's setting join or peers are long gone when its state is damaged. It remembers whom else to ask.
 func TestNodeIsRepairedWhenThoseItJoinedAreGone(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
@@ -301,7 +300,7 @@ func TestNodeIsRepairedWhenThoseItJoinedAreGone(t *testing.T) {
 	})
 	for _, told := range [][]string{
 		{"--join", "http://127.0.0.1:1"},
-		{"--peers", joined.Name + "=" + joined.Raft}, // itself alone
+		{"--peers", joined.Name + "=" + joined.Raft + ",gone1=127.0.0.1:1,gone2=127.0.0.1:2"},
 	} {
 		harness.Must(t, joined.Kill())
 		joined.SetArgs(func(args []string) []string { return append(without(without(args, "--join"), "--peers"), told...) })
