@@ -2,12 +2,14 @@ package router
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/rows"
 )
 
 // Lag says how far one subscription is behind.
@@ -30,6 +32,9 @@ type Lag struct {
 	OldestAttempts int
 
 	Attempts AttemptCounts
+	// LastDead is when the dead letter with the highest position was made, in nanoseconds since 1970, or 0. Unlike
+	// Attempts, it outlasts a leader.
+	LastDead int64
 }
 
 // AttemptCounts counts the ended attempts of a subscription. A new leader or a seek resets it.
@@ -63,7 +68,7 @@ func (r *Router) Lags(limit int, hides func(name string) bool) ([]Lag, error) {
 	list := d.mostUrgent(limit, hides, v.Mark.Last)
 	now := d.node.Now()
 	for i := range list {
-		if err := list[i].measure(v, now); err != nil {
+		if err := errors.Join(list[i].measure(v, now), list[i].findLastDead(v)); err != nil {
 			return nil, err
 		}
 	}
@@ -121,6 +126,22 @@ func (l *Lag) rank() int {
 		return 1
 	}
 	return 0
+}
+
+// findLastDead sets LastDead.
+func (l *Lag) findLastDead(v *core.View) error {
+	s, found, err := SubscriptionOf(v, l.Name)
+	if !found || err != nil {
+		return err
+	}
+	it := v.Scan(rows.Table, rows.EventKey(rows.KindDead, s.ID, 0), rows.EventsEnd(rows.KindDead, s.ID), true)
+	defer it.Close()
+	if !it.Next() {
+		return it.Err()
+	}
+	dead, err := rows.ParseDead(it.Value())
+	l.LastDead = dead.Stamp
+	return err
 }
 
 // measure sets Positions and Age. If retention or a purge has deleted the oldest event, the next event of the journal

@@ -53,7 +53,7 @@ func TestLagAndTimesFollowTheDeliveries(t *testing.T) {
 	s.wait(time.Second)
 	m.gets("2#2")
 	m.says(2, edriv1.Settle_PARK)
-	s.expectLags(Lag{Name: "s", Members: 1, Attempts: AttemptCounts{Succeeded: 1, Failed: 2, Dead: 1}})
+	s.expectLags(Lag{Name: "s", Members: 1, Attempts: AttemptCounts{Succeeded: 1, Failed: 2, Dead: 1}, LastDead: s.Now()})
 	if got, want := strings.Join(times, ", "), "waited 1s, waited 1s, nak 2s, ack 2s, park 0s"; got != want {
 		t.Errorf("times %q, want %q", got, want)
 	}

@@ -73,7 +73,7 @@ var incidents = map[string][][]change{
 	"EdriSubscriptionBlocked":  {{{`^edri_subscription_blocked\b`, "1x90"}}, {{`^edri_router_blocked\b`, "1x90"}}},
 	"EdriSubscriptionLagging":  {{{`^edri_subscription_oldest_event_seconds\b`, "0+60x90"}}},
 	"EdriSubscriptionRetrying": {{{`^edri_subscription_oldest_event_attempts\b`, "5x90"}}},
-	"EdriDeadLetters":          {{{`^edri_subscription_dead_letters_total\b`, "0x55 1x35"}}, {{`^edri_router_dead_letters_total\b`, "0x55 1x35"}}, restarted(`_dead_letters_total\b`)},
+	"EdriDeadLetters":          {{{`^edri_subscription_dead_letters_total\b`, "0x55 1x35"}}, {{`^edri_router_dead_letters_total\b`, "0x55 1x35"}}, restarted(`_dead_letters_total\b`), {{`_last_dead_letter_`, "0x55 3300x35"}}},
 	"EdriRunsWithoutWorker":    {{{`^edri_workflow_ready\b`, "1x90"}}},
 	"EdriStepsFailing":         {{{`^edri_workflow_failing_steps\b`, "1x90"}}},
 	"EdriRunsFailed":           {{{`^edri_workflow_unresolved_failures\b`, "5x90"}}, {{`^edri_workflow_forgotten_failures\b`, "1x90"}}},

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"time"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/router"
@@ -23,6 +25,7 @@ var (
 	descOldestAttempts = gaugeDesc("subscription_oldest_event_attempts", "Number of failed attempts to handle the subscription's oldest unfinished event.", "subscription")
 	descAttempts       = gaugeDesc("subscription_attempts_total", "Number of finished delivery attempts, by outcome: succeeded (ack, skip) or failed (nak, park, lost).", "subscription", "outcome")
 	descItsDeadLetters = gaugeDesc("subscription_dead_letters_total", "Events of the subscription that became dead letters.", "subscription")
+	descLastDead       = gaugeDesc("subscription_last_dead_letter_timestamp_seconds", "Time at which the subscription's last dead letter was made, or 0 if it has none.", "subscription")
 	descItsMembers     = gaugeDesc("subscription_members", "Number of connected consumers (members) of the subscription.", "subscription")
 	descIsPaused       = gaugeDesc("subscription_paused", "1 if the subscription is paused.", "subscription")
 	descIsStuck        = gaugeDesc("subscription_stuck", "1 if the subscription has waiting events, but its consumers have finished no event for 5 minutes.", "subscription")
@@ -32,7 +35,7 @@ var (
 // Describe implements prometheus.Collector.
 func (c *subscriptionsCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{descLag, descOldestEvent, descOldestAttempts, descAttempts,
-		descItsDeadLetters, descItsMembers, descIsPaused, descIsStuck, descIsBlocked} {
+		descItsDeadLetters, descLastDead, descItsMembers, descIsPaused, descIsStuck, descIsBlocked} {
 		ch <- d
 	}
 }
@@ -58,6 +61,7 @@ func (c *subscriptionsCollector) Collect(ch chan<- prometheus.Metric) {
 		put(descAttempts, prometheus.CounterValue, float64(l.Attempts.Succeeded), l.Name, "succeeded")
 		put(descAttempts, prometheus.CounterValue, float64(l.Attempts.Failed), l.Name, "failed")
 		put(descItsDeadLetters, prometheus.CounterValue, float64(l.Attempts.Dead), l.Name)
+		put(descLastDead, prometheus.GaugeValue, time.Duration(l.LastDead).Seconds(), l.Name)
 		put(descItsMembers, prometheus.GaugeValue, float64(l.Members), l.Name)
 		put(descIsPaused, prometheus.GaugeValue, oneIf(l.Paused), l.Name)
 		put(descIsStuck, prometheus.GaugeValue, oneIf(l.Stuck), l.Name)

@@ -239,6 +239,7 @@ groups:
       - alert: EdriDeadLetters
         expr: |
           sum by (job, subscription) (increase(edri_subscription_dead_letters_total[15m])) > 0
+          or time() - max by (job, subscription) (edri_subscription_last_dead_letter_timestamp_seconds > 0) < 900
           or on (job) sum by (job) (increase(edri_router_dead_letters_total[15m])) > 0
           or on (job) sum by (job) (edri_router_dead_letters_total unless on (job, instance) time() - process_start_time_seconds > 900) > 0
         labels: {severity: warning}
