@@ -65,6 +65,8 @@ func (d doubtful) correctedFor(want Token, example string) string {
 		return wholePeriod(name, c.op, want.Text)
 	case d.doubt == otherDay && c.op != Equal && strings.LastIndexAny(have, "+-") > len(time.DateOnly):
 		return fmt.Sprintf(`%s %s "%.10s 00:00%s"`, name, sign, bare, shown(have[strings.LastIndexAny(have, "+-"):]))
+	case d.doubt == otherLayout && c.op == Equal && meaningOf(valueOf([]byte(example))).kind != kindTime:
+		return likeTheEvents + name + " = " + shown(example)
 	case d.doubt != otherType && d.doubt != sameNumber:
 		return ""
 	case example[0] == '[' && c.op == Contains:

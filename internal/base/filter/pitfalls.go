@@ -3,7 +3,9 @@ package filter
 import (
 	"bytes"
 	"cmp"
+	"regexp"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -20,11 +22,32 @@ func (c *condition) isMistaken(have value) bool {
 	case have.kind == kindNull, c.kinds.has(have.kind):
 		return false
 	case have.kind == kindText && c.kinds.has(kindNumber):
-		return bytes.ContainsAny(have.text, digits)
+		return bytes.ContainsAny(have.text, digits) && (c.op != Equal || c.maySpellNumber(have.text))
 	case have.kind == kindNumber && c.kinds == kindText.set():
 		return c.op.orders() || slices.ContainsFunc(c.values[:min(len(c.values), few)], func(want value) bool { return isDecimal(want.text) })
 	}
 	return have.kind != kindText || len(have.text) > 0
+}
+
+// maySpellNumber recognizes an amount such as "$7.50", and a code or date that begins with the digits of a wanted
+// number, such as "c-159". A title such as "12 Angry Men" is neither.
+func (c *condition) maySpellNumber(text []byte) bool {
+	if isDecimal(text) || amount().Match(text) {
+		return true
+	}
+	return !prose().Match(text) && slices.ContainsFunc(c.written[:min(len(c.written), few)], func(want Token) bool {
+		return bytes.HasPrefix(digitsOf(text), digitsOf([]byte(want.Text)))
+	})
+}
+
+var (
+	amount = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\p{Sc} +-]*\d[\d.,' ]*[\p{Sc}%]?$`) })
+	prose  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\pL{4} | \pL{4}| \pL+ `) })
+)
+
+// digitsOf leaves out leading zeros.
+func digitsOf(text []byte) []byte {
+	return bytes.TrimLeft(slices.DeleteFunc(bytes.Clone(text), func(b byte) bool { return b-'0' > 9 }), "0")
 }
 
 func startsWithDigit(b []byte) bool { return byteAt(b, 0)-'0' <= 9 }
@@ -52,13 +75,23 @@ func (c *condition) spellingDoubt(have *operand, want []byte) doubt {
 	switch {
 	case hasStar && !c.op.orders() && bytes.HasPrefix(have.text, start):
 		return noWildcard
-	case have.meant.kind == kindTime && startsWithDigit(want):
+	case have.meant.kind == kindTime && (startsWithDigit(want) || c.dateForms != nil && DateFormOf(string(want)).IsDate()):
 		return c.timeDoubt(have, want)
+	case c.op == Equal && (c.dateForms != nil || isYear(want) && bytes.Contains(have.text, want)):
+		if form := DateFormOf(string(have.text)); form.IsDate() && !slices.Contains(c.dateForms, form) {
+			return otherLayout
+		}
+		return noDoubt
 	case !c.op.orders() || have.meant.kind == kindNumber && c.bound.meant.kind == kindNumber:
 		return noDoubt
+	case c.dateForms != nil || len(want) > 0 && sortsAmongTimes(want):
+		form := DateFormOf(string(have.text))
+		if form.SortsWrongly() || form.IsDate() && slices.ContainsFunc(c.dateForms, DateForm.SortsWrongly) {
+			return groupsAsText
+		}
 	}
 	order, ok := compareGroups(withoutV(have.text), withoutV(want))
-	if ok && (endsWithYear(want) || c.op.Accepts(order) != c.op.Accepts(bytes.Compare(have.text, want))) {
+	if ok && c.op.Accepts(order) != c.op.Accepts(bytes.Compare(have.text, want)) {
 		return groupsAsText
 	}
 	return noDoubt
@@ -143,12 +176,4 @@ func compareGroups(a, b []byte) (order int, ok bool) {
 	return cmp.Or(order, cmp.Compare(len(a), len(b))), true
 }
 
-// endsWithYear recognizes dates such as 03/25/2016 and 25.03.2016.
-func endsWithYear(b []byte) bool {
-	if len(b) < len("1/1/2016") || len(b) > len("03/25/2016") {
-		return false
-	}
-	end := b[len(b)-len("/2016"):]
-	century := string(end[1:3])
-	return !startsWithDigit(end) && bytes.Count(b, end[:1]) == 2 && (century == "19" || century == "20")
-}
+func isYear(b []byte) bool { return len(b) == len("2026") && sortsAmongTimes(b) }

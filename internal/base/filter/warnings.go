@@ -21,14 +21,14 @@ type Examples func(event.Position) (encoded []byte, stream string, stamp int64)
 var doubtTexts = [doubtKinds]struct{ what, advice string }{
 	otherType:       {"could not be compared", `the condition has a value of another type, and only a plain string such as "1250.00" counts as a number; 'edri sql' can repair values with replace`},
 	numbersAsText:   {"was compared as a string", `"9" is greater than "10"; to compare numbers in the data, leave out the quotation marks`},
-	onlyOneTime:     {"was compared as a string", `only one side is a time such as "2026-12-18 10:00"; write the bound in that form, and leave words out with FIELD != "n/a"`},
+	onlyOneTime:     {"was compared as a string", `only one side is a time such as "2026-12-18 10:00"; the other side needs that form too, and FIELD != "n/a" leaves a word out`},
 	sameTime:        {"is the same time in another spelling", "= compares strings; to compare times, use >= and <="},
 	sameNumber:      {"is the same number in another spelling", "= compares strings; to compare numbers, use >= and <= without quotation marks"},
 	needsConversion: {"could not be compared", "this filter keeps its meaning from before feature level 6; to get the new meaning, change a subscription's where, such as by parentheses, or export to an empty destination"},
 
 	withinPeriod: {"is later than the start of the given day, month or year", `a date means only its first moment; for a whole period, write a range such as FIELD >= "2026-03-01" and FIELD < "2026-04-01"`},
 	otherLayout:  {"is a time in another format than the condition's string", `write a range with >= and <, and times such as "2026-12-18 10:00"`},
-	groupsAsText: {"was compared as a string", `alphabetical order is wrong for versions, for dates that end with the year, and for "9:00" instead of "09:00"; list the values with in, or use prefix`},
+	groupsAsText: {"was compared as a string", `alphabetical order is wrong for versions, for dates that do not begin with the year, and for "9:00" instead of "09:00"; list the values with in, or use prefix`},
 	noWildcard:   {"starts with the text before the *", "* is not a wildcard; use the operator prefix, without the *"},
 	otherDay:     {"is on another day in UTC than at its own offset", `a time without an offset is in UTC; write your offset, as in "2026-03-01 00:00+01:00", or Z for UTC`},
 }

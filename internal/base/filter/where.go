@@ -72,10 +72,11 @@ type condition struct {
 	beforeStamp bool
 	age         time.Duration
 
-	written        []Token // the values, for a corrected condition
-	unequal        bool    // the operator is !=
-	checksSpelling bool    // a value may be a part of a time, a version or a wildcard
-	unchecked      bool    // the condition has no doubts
+	written        []Token    // the values, for a corrected condition
+	unequal        bool       // the operator is !=
+	checksSpelling bool       // a value may be a part of a time, a version or a wildcard
+	dateForms      []DateForm // of the values
+	unchecked      bool       // the condition has no doubts
 }
 
 // field is a part of an event.

@@ -100,7 +100,12 @@ func (b *whereBuilder) Compare(name Token, op Op, values []Token) (*condition, e
 		}
 	}
 	c.values = sortValues(c.values)
-	c.checksSpelling = op != Contains && slices.ContainsFunc(c.values, mayBeMisspelt)
+	for _, v := range c.values {
+		if form := DateFormOf(string(v.text)); v.kind == kindText && form.IsDate() && !slices.Contains(c.dateForms, form) {
+			c.dateForms = append(c.dateForms, form)
+		}
+	}
+	c.checksSpelling = op != Contains && (c.dateForms != nil || slices.ContainsFunc(c.values, mayBeMisspelt))
 	switch {
 	case f.kind == fieldTime:
 		b.converts = b.converts || op != Exists
