@@ -219,7 +219,7 @@ func TestNumbersAreNotRoundedInSilence(t *testing.T) {
 	}
 	f.wantMistake("select sum(9223372036854775807) from events", "sum", "too large")
 	f.wantRefusal("select sum(data->'wei') from events", "decimal_sum")
-	f.wantRefusal("select sum(stream) from events", "nullif(stream, 'a')")
+	f.wantRefusal("select sum(stream) from events", "needs numbers")
 }
 
 func TestExtractionGivesTheValuesOfSQLite(t *testing.T) {

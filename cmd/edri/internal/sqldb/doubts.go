@@ -44,6 +44,8 @@ func (s *statement) checkValues() {
 				if s.checkContainer(c, a, b) || s.checkContainer(c, b, a) || s.checkTimeParts(c, a, b) {
 					continue
 				}
+				s.checkDates(c, a, b)
+				s.checkDates(c, b, a)
 				if a.kind == b.kind {
 					s.checkTextOrder(c, a, b)
 					s.checkMilliseconds(a, b)
@@ -60,7 +62,7 @@ func (s *statement) checkValues() {
 			s.checkAbsentTimes(call.Args...)
 		}
 		switch {
-		case slices.Contains(arithmetic, call.Name):
+		case slices.Contains(arithmetic, call.Name), s.summed != "" && (call.Name == "sum" || call.Name == "avg"):
 			s.checkArithmetic(call)
 		case slices.Contains(dateFunctions, call.Name):
 			s.checkNullDates(call)
@@ -72,6 +74,9 @@ func (s *statement) checkValues() {
 		case isPattern(call.Name):
 			s.checkTimePatterns(call)
 		}
+	}
+	if s.summed != "" { // no example has shown it
+		s.refuse("sum and avg need numbers, and got %s; convert such values, or leave their rows out", s.summed)
 	}
 	for _, row := range s.uses.Rows {
 		if !slices.ContainsFunc(row, func(in flow.Input) bool { return strings.HasSuffix(s.nameOf(in), ".stamp") }) {
@@ -101,37 +106,45 @@ func (s *statement) checkMixedKinds(c flow.Comparison, a, text example) {
 	switch a.kind {
 	case numberKind:
 		switch {
-		case searched && expectsBothKinds(a, text):
+		case searched && expectsBothKinds(a, text), text.kind != numeralKind && isName(c.Relation, a, text):
 		case !ordered && !searched && text.kind != numeralKind:
-		case text.from.constant && text.kind != numeralKind:
-			s.refuse("%v is compared with %v, and a number is less than every text; write a number, true or false without quotes", a, text)
+		case text.from.constant && (text.kind != numeralKind || a.from.has(numeralKind) || ordered && a.from.has(wordKind, emptyKind)):
+			s.refuse("%v is compared with %v, and a number is less than every text; numbers, true and false have no quotes", a, text)
 		case text.from.constant:
 			s.refuse("%v is compared with %v, and a number is less than every text; write %s without quotes", a, text, text.text())
+		case text.kind == timeKind && a.from.constant && isPeriod(a.text()) && !text.from.has(numberKind, wordKind, emptyKind):
+			s.refuse("%v is compared with the year %v; write cast(substr(%s, 1, 4) as integer)", text, a, s.expressionOf(text))
 		default:
-			s.refuse("%v is compared with %v, and a text is greater than every number; write %s", text, a, s.asNumber(text))
+			s.refuse("%v is compared with %v, and a text is greater than every number; %s", text, a, s.advise(text, numeralKind))
 		}
 	case timeKind:
 		misspelt := searched && text.from.constant && countDigits(text.text()) > 0
 		if (ordered || misspelt) && !sortsAmong(a.form, text.text()) {
-			s.refuse("%v is not a time, and is compared with %v; write times as '2026-03-01 10:00', or leave the value out with %s", text, a, s.without(text))
+			s.refuse("%v is not a time, and is compared with %v; %s", text, a, s.advise(text, timeKind))
 		}
 	case numeralKind:
 		if c.Relation == flow.Less && a.from.constant && text.kind == emptyKind {
-			s.refuse("%v is not a number, and is compared with %v; write %s", text, a, s.asNumber(text))
+			s.refuse("%v is not a number, and is compared with %v; %s", text, a, s.advise(text, numeralKind))
 		}
 	}
 }
 
 // expectsBothKinds reports whether a search for a constant allows for numbers and texts, as in: n in (7, '7'), or n != 'n/a'.
 func expectsBothKinds(number, text example) bool {
-	from := varying(number, text).from
 	switch {
-	case text.kind != numeralKind:
-		return from.searched[text.value] && slices.ContainsFunc(from.examples, func(e example) bool { return e.value == text.value })
-	case text.from.constant:
-		return from.searched[text.number()]
+	case !text.from.constant:
+		return text.kind == numeralKind && text.from.searched[number.text()]
+	case text.kind == numeralKind:
+		return number.from.searched[text.number()]
 	}
-	return from.searched[number.text()]
+	return number.from.has(wordKind, timeKind)
+}
+
+// isName reports whether a word rightly differs from the numbers of its source, as the title Avatar differs from 300.
+func isName(relation flow.Relation, number, word example) bool {
+	from := varying(number, word).from
+	fits := relation == flow.Equal && !word.from.constant || from.words == maxWords && !number.from.constant
+	return fits && from.has(numberKind) && word.kind != timeKind && !amount().MatchString(word.text())
 }
 
 // checkTextOrder judges two values of one kind.
@@ -144,7 +157,7 @@ func (s *statement) checkTextOrder(c flow.Comparison, a, b example) {
 	switch {
 	case !asText, a.isCode(), b.isCode():
 	case a.kind == numeralKind && s.db.zone.mayDiffer(c.Relation, a, b):
-		s.refuse("numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; write %s", varying(a, b), s.asNumber(varying(a, b)))
+		s.refuse("numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; %s", varying(a, b), s.advise(varying(a, b), numeralKind))
 	case a.kind == timeKind && s.db.zone.mayDiffer(c.Relation, a, b):
 		s.refuse("%v is compared as text with a time of another form, %v; write datetime(%s, 'subsec') and datetime(%s, 'subsec')", a, b, s.expressionOf(a), s.expressionOf(b))
 	}
@@ -197,7 +210,7 @@ func (s *statement) checkArithmetic(call *flow.Origin) {
 			case e.kind == timeKind:
 				s.refuse("%q needs numbers, and got the time %v; write unixepoch(%s) for seconds, or date(%[3]s, '-7 days')", call.Name, e, s.expressionOf(e))
 			case e.kind == wordKind, e.kind == emptyKind:
-				s.refuseWord(call.Name, e)
+				s.refuse("%q needs numbers, and got %v; %s", call.Name, e, s.advise(e, numeralKind))
 			}
 		}
 	}

@@ -79,7 +79,7 @@ func TestNoAliasViewOrCopyHidesADoubtfulValue(t *testing.T) {
 		{"select date(x, '-' || abs(3) || ' days') from t", "1700000000000", "time", "gives null"},
 		{"select group_concat(p order by x) from t", "data->>'code'", "data->>'n'", "compared as text"},
 		{"select x from t union select x from t order by 1", "data->>'code'", "data->>'n'", "compared as text"},
-		{"select p from t where x > '14.11.2023'", "date(time)", "data->>'word'", "not a time"},
+		{"select p from t where x > '14.11.2023'", "date(time)", "type", "not a time"},
 		{"select datetime(x, 'unixepoch') from t", "1700000000000", "data->>'n'", "gives null"},
 		{"select p from t where x in ('9', 35)", "data->>'n'", "null", "less than every text"},
 		{"select max(value) from t, json_each(x)", "data->>'list'", "'[9, 10]'", "compared as text"},
@@ -122,8 +122,8 @@ func TestTimesCompareAlikeInEachPlace(t *testing.T) {
 		}
 	}
 	f.want("update c set p = -p where x = '2026-03-02'; select min(p) from c", "-2")
-	f.wantRefusal("create view w as select p from c where x = '2026-03-02'; select * from w", "another form")
-	f.wantRefusal("create table named as select x = '2026-03-02' from c", "another form")
+	f.wantRefusal("create view w as select p from c where x = '2026-03-02'; select * from w", "never equal")
+	f.wantRefusal("create table named as select x = '2026-03-02' from c", "never equal")
 	f.want("select count(*) from sqlite_schema where sql like '%collate%'", "0")
 }
 

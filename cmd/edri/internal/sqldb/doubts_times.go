@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
+	"github.com/edri-io/edri/internal/base/filter"
 )
 
 const (
@@ -67,6 +68,28 @@ func (e example) layout() string {
 	}, e.text())
 }
 
+var periodPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[12]\d{3}(-\d\d){0,2}$`) })
+
+// isPeriod recognizes a year, a month or a day, such as 2026-03.
+func isPeriod(text string) bool { return periodPattern().MatchString(text) }
+
+// checkDates judges a date that is ordered alphabetically, or is searched with a constant that cannot equal it.
+func (s *statement) checkDates(c flow.Comparison, date, other example) {
+	have, want := filter.DateFormOf(date.text()), filter.DateFormOf(other.text())
+	period := other.from.constant && other.kind != numberKind && isPeriod(other.text())
+	switch {
+	case !have.IsDate(), date.from.constant, !want.IsDate() && !period:
+	case (c.Relation == flow.Less || c.Relation == flow.Sorted) && have.SortsWrongly() && date.value != other.value:
+		s.refuse("dates such as %v are ordered alphabetically, and not by time; convert them to the form '2026-03-01' first", date)
+	case c.Relation != flow.Equal, !other.from.constant:
+	case date.kind == timeKind && c.Collation != "": // with the collation of times, a day means its midnight
+	case date.kind == timeKind && period && len(date.text()) > len(other.text()):
+		s.refuse("%v is longer than %v, so they are never equal; write substr(%s, 1, %d)", date, other, s.expressionOf(date), len(other.text()))
+	case have != want && (date.kind != timeKind || other.kind != timeKind): // checkTextOrder judges two times
+		s.refuse("%v has another form than %v, so they are never equal; write the date in the form of the data", date, other)
+	}
+}
+
 // checkTimeParts judges parts of times, such as 09:00, 03 and 2026-03, which compare rightly as texts only
 // if they have one layout. It reports whether it found a mistake.
 func (s *statement) checkTimeParts(c flow.Comparison, a, b example) bool {
@@ -84,8 +107,7 @@ func layoutsClash(relation flow.Relation, a, b example) bool {
 	case a.kind == timeKind:
 		return false
 	case b.kind == timeKind: // a month is less than its own first day; years such as 0000 and 9999 stand for no bound
-		isPeriod := a.layout() == "0000" || a.layout() == "0000-00"
-		return relation == flow.Less && isPeriod && "1900" < a.text() && a.text() < "2100"
+		return relation == flow.Less && isPeriod(a.text()) && len(a.text()) < len(time.DateOnly) && "1900" < a.text() && a.text() < "2100"
 	case !isPart(a) && !isPart(b), a.layout() == b.layout():
 		return false
 	case relation == flow.Sorted, relation == flow.Grouped:

@@ -108,12 +108,13 @@ func (f form) isDate() bool { return f.kind == timeKind && f.separator == 0 }
 // example stands for all values of its form that a source has met.
 type example struct {
 	form
-	value any // an int64, a float64 or a string
-	from  *source
+	value    any // an int64, a float64 or a string
+	from     *source
+	document string // the JSON in which a path has found the value
 }
 
 func newExample(value any, from *source) example {
-	e := example{form{kind: numberKind}, value, from}
+	e := example{form: form{kind: numberKind}, value: value, from: from}
 	switch v := value.(type) {
 	case string:
 		e.form = formOf(v)
@@ -288,6 +289,10 @@ func (s *source) standsFor(old, e example) bool {
 		return false
 	}
 	return e.separator != ' ' || !s.zone.writes(old) || s.zone.writes(e)
+}
+
+func (s *source) has(kinds ...valueKind) bool {
+	return slices.ContainsFunc(s.examples, func(e example) bool { return slices.Contains(kinds, e.kind) })
 }
 
 func (s *source) noteSearch(constant example) {

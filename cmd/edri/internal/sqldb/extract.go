@@ -78,9 +78,12 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 			known.source.meet(string(unquoted))
 		}
 	case !setNumber(ctx, text, known.source):
-		s.blame(text)
+		s.blame(document.Text())
 		s.fail(s.mistake(path.Text(), fmt.Sprintf("the number %.60s has too many digits for SQLite", text),
 			"-> keeps its text, for decimal_sum, decimal_mul and decimal_cmp; cast(... -> ... as real) rounds it"))
+	}
+	if from := known.source; from != nil && len(from.examples) > 0 && from.examples[len(from.examples)-1].document == "" {
+		from.examples[len(from.examples)-1].document = document.Text()
 	}
 	return nil
 }

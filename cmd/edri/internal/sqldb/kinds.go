@@ -9,14 +9,6 @@ import (
 // This file finds the mistakes with kinds of values that a statement's tokens show, before it runs.
 // For the mistakes that depend on the data, see doubts.go.
 
-// constantKind is the kind of a constant in a statement.
-type constantKind int
-
-const (
-	numberConstant constantKind = iota + 1
-	textConstant
-)
-
 func (t token) isNumber() bool { return strings.IndexAny(t.text, "0123456789") == 0 }
 
 func (t token) computes() bool { return t.is("+", "-", "*", "/", "%", "|", "&", "->", "->>") }
@@ -64,30 +56,20 @@ func (ts tokens) startOfPath(arrow int) int {
 	return start
 }
 
-// comparedWith returns the constant with which the tokens from first to last are compared, and its kind; 0: none.
-func (ts tokens) comparedWith(first, last int) (token, constantKind) {
+// comparedWith returns the token that follows the operator with which the tokens from first to last are compared, if any.
+func (ts tokens) comparedWith(first, last int) (value, next token) {
 	i := last + 1
 	if ts.get(i).is("not") {
 		i++
 	}
 	switch {
 	case ts.get(first - 1).computes():
-		return token{}, 0
 	case ts.get(i).compares():
-		i++
+		return ts.get(i + 1), ts.get(i + 2)
 	case ts.get(i).is("in"):
-		i += 2
-	default:
-		return token{}, 0
+		return ts.get(i + 2), ts.get(i + 3)
 	}
-	value := ts.get(i)
-	switch {
-	case value.isNumber() && !ts.get(i+1).is("|"), value.is("-", "true", "false"):
-		return value, numberConstant
-	case value.is("datetime", "current_timestamp"), value.isText() && !ts.get(i+1).computes():
-		return value, textConstant
-	}
-	return token{}, 0
+	return token{}, token{}
 }
 
 func beginsWithDate(text string) bool {
@@ -107,12 +89,6 @@ func (s *statement) checkKinds(i int) error {
 		return s.checkArrow(i)
 	case t.isNumber() && beginsWithDate(s.script[t.at:]):
 		return mistakeAt(s.script, t.at, "this is a subtraction, not a time", "put the date into single quotes")
-	case t.is("date", "time", "datetime", "strftime") && ts.get(i+1).is("("):
-		_, kind := ts.comparedWith(i, ts.closing(i+1))
-		if kind == numberConstant {
-			return mistakeAt(s.script, t.at, t.text+" returns text, which cannot be compared with a number",
-				"write cast(... as integer), or put the number into single quotes with its leading zeros, as in '03'")
-		}
 	case t.orders() && ts.get(ts.endOfOperand(i+1)).orders():
 		s.refuse("a < b < c compares c with the result of a < b, which is 0 or 1; write a < b and b < c")
 	case t.is("cast") && ts.get(i+1).is("("):
@@ -128,8 +104,10 @@ func (s *statement) checkKinds(i int) error {
 func (s *statement) checkArrow(i int) error {
 	ts := s.words
 	start := ts.startOfPath(i)
-	value, kind := ts.comparedWith(start, i+1)
-	if kind != 0 && (kind != textConstant || !json.Valid([]byte(strings.Trim(value.text, "'")))) {
+	value, after := ts.comparedWith(start, i+1)
+	isNumber := value.isNumber() && !after.is("|") || value.is("-", "true", "false")
+	isPlainText := value.isText() && !after.computes() && !json.Valid([]byte(strings.Trim(value.text, "'")))
+	if isNumber || isPlainText || value.is("datetime", "current_timestamp") {
 		return mistakeAt(s.script, ts[i].at, "-> returns JSON text, which cannot be compared with this value", "write ->>, or use decimal_cmp")
 	}
 	next := ts.get(i + 2)

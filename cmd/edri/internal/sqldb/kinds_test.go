@@ -14,6 +14,7 @@ func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
 	for condition, warning := range map[string]string{
 		"data->>'price' > 100":                            "greater than every number",
 		"json_extract(e.data, '$.price') in (19.99)":      "greater than every number",
+		"strftime('%Y', date(time)) = 2026":               "greater than every number",
 		"data->>'n' not in ('7')":                         "less than every text",
 		"e.data->'a'->>'b' = '1'":                         "less than every text",
 		"data->>'ok' = 'true'":                            "less than every text",
@@ -26,7 +27,6 @@ func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
 	}
 	for _, c := range [][3]string{
 		{"data->'n' in (7, 8)", "->", "write ->>"},
-		{"strftime('%Y', date(time)) = 2026", "strftime", "returns text"},
 		{"data->>'due' > 2026-04-01", "2026", "single quotes"},
 		{"cast(time as date) = '2026-03-01'", "date", "no type date"},
 		{"'[1]'->>'$[*]' = 1", "'$", "json_each(data->>'items')"},

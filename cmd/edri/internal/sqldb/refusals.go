@@ -3,6 +3,7 @@ package sqldb
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -19,8 +20,19 @@ import (
 // maxDepth is the deepest nesting of JSON that SQLite reads.
 const maxDepth = 1000
 
-// amount splits a text such as $1,200.00 into its prefix, its digits and its suffix.
-var amount = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([^\d.,(-]*)-?(\d[\d.,]*)([^\d.,-]*)$`) })
+var (
+	// amount finds the signs before and after the digits of a text such as $1,200.00 or 3,25 €. A short unit may follow.
+	amount = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^-?([^\pL\d.,(-]*)-?\d[\d.,]*( ?[\p{Sc}%])? ?\pL{0,3}$`)
+	})
+	// placeholder matches the words that stand for a missing value.
+	placeholder = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^([ ?.-]*|#?n/?a|nan|null|none|unknown|missing)$`)
+	})
+	// These match the numbers that a decimal mark can write. 1,200 matches both.
+	decimalPoint = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-?(\d+|\d{1,3}(,\d{3})+)(\.\d+)?$`) })
+	decimalComma = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-?(\d+|\d{1,3}(\.\d{3})+)(,\d+)?$`) })
+)
 
 // refuse fails a statement that misreads values. The first refusal counts.
 func (s *statement) refuse(format string, args ...any) {
@@ -31,29 +43,10 @@ func (s *statement) refuse(format string, args ...any) {
 	for _, arg := range args {
 		if e, ok := arg.(example); ok && place == "" && strings.HasPrefix(e.from.name, "'") {
 			place = e.from.name
-			if e.kind != numberKind {
-				s.blame(`"` + e.text() + `"`)
-			}
+			s.blame(e.document)
 		}
 	}
 	s.fail(s.mistake(place, fmt.Sprintf(format, args...), "if you mean the statement as it is, add --unchecked"))
-}
-
-func (s *statement) refuseWord(function string, word example) {
-	s.refuse("%q needs numbers, and got %v; write %s", function, word, s.asNumber(word))
-}
-
-// argumentOf returns the example of a text that a function has got.
-func (s *statement) argumentOf(function, text string) example {
-	for _, call := range s.uses.Calls {
-		for _, in := range slices.Concat(call.Args...) {
-			from := s.observed(in.Origin)
-			if call.Name == function && from != nil && slices.ContainsFunc(from.examples, func(e example) bool { return e.value == text }) {
-				return newExample(text, from)
-			}
-		}
-	}
-	return newExample(text, &source{name: "its argument"})
 }
 
 // expressionOf returns the SQL that gives an example, or "..." if the value is computed.
@@ -75,44 +68,59 @@ func (s *statement) expressionOf(e example) string {
 	return "..."
 }
 
-// without returns the SQL that turns the value of an example into null.
-func (s *statement) without(e example) string {
-	return fmt.Sprintf("nullif(%s, %s)", s.expressionOf(e), sqlite3.Quote(fmt.Sprintf("%.40s", e.text())))
-}
-
-// asNumber returns the SQL that makes numbers of texts like an example, or leaves a word out.
-func (s *statement) asNumber(e example) string {
+// advise says how to make numbers or times of an example's source. It gives an expression only if that converts all examples.
+func (s *statement) advise(e example, wanted valueKind) string {
 	sql := s.expressionOf(e)
-	parts := amount().FindStringSubmatch(e.text())
-	switch {
-	case e.kind == timeKind:
-		return "unixepoch(" + sql + ")"
-	case e.kind == numeralKind:
-		return "cast(" + sql + " as numeric)"
-	case parts == nil:
-		return s.without(e)
-	}
-	replace := func(old, with string) {
-		if old != "" {
-			sql = fmt.Sprintf("replace(%s, %s, '%s')", sql, sqlite3.Quote(old), with)
+	var texts []string
+	for _, other := range e.from.examples {
+		if placeholder().MatchString(other.text()) {
+			sql = fmt.Sprintf("nullif(%s, %s)", sql, sqlite3.Quote(other.text()))
+		} else {
+			texts = append(texts, other.text())
 		}
 	}
-	replace(parts[1], "")
-	replace(parts[3], "")
-	mark := strings.LastIndexAny(parts[2], ".,")
-	if mark >= 0 && parts[2][mark] == ',' && len(parts[2])-mark != len(",000") {
+	replace := func(old, with string) {
+		if all := strings.Join(texts, "\x00"); old != "" && strings.Contains(all, old) {
+			sql = fmt.Sprintf("replace(%s, %s, '%s')", sql, sqlite3.Quote(old), with)
+			texts = strings.Split(strings.ReplaceAll(all, old, with), "\x00")
+		}
+	}
+	all := func(fits func(string) bool) bool {
+		return !slices.ContainsFunc(texts, func(t string) bool { return !fits(t) })
+	}
+	if parts := amount().FindStringSubmatch(e.text()); parts != nil {
+		replace(parts[1], "")
+		replace(parts[2], "")
+	}
+	switch point, comma := all(decimalPoint().MatchString), all(decimalComma().MatchString); {
+	case wanted == timeKind:
+		replace("/", "-")
+	case point && (!comma || strings.HasPrefix(e.text(), "$")):
+		replace(",", "")
+	case comma && !point:
 		replace(".", "")
 		replace(",", ".")
-	} else {
-		replace(",", "")
 	}
-	return "cast(" + sql + " as numeric)"
+	switch {
+	case e.from.constant, !all(func(t string) bool { return formOf(t).kind == wanted }):
+		return "write numbers as 1200.5 and times as '2026-03-01 10:00', and compare only values of one type"
+	case wanted == numeralKind:
+		return "write cast(" + sql + " as numeric)"
+	case strings.HasPrefix(sql, "replace("):
+		return "write datetime(" + sql + ")"
+	}
+	return "write " + sql
 }
 
-// blame says that the statement fails because of an event whose data has a piece of JSON.
-func (s *statement) blame(piece string) {
-	if s.ctx.Err() == nil {
-		s.isCulprit = func(data []byte) bool { return bytes.Contains(filter.WithPlainStrings(data), []byte(piece)) }
+// blame says that the statement fails because of the event whose data is a document, or contains it.
+func (s *statement) blame(document string) {
+	compact := func(text []byte) []byte {
+		var out bytes.Buffer
+		_ = json.Compact(&out, filter.WithPlainStrings(text)) // it stays empty if the text is no JSON
+		return out.Bytes()
+	}
+	if piece := compact([]byte(document)); len(piece) > 0 && s.ctx.Err() == nil {
+		s.isCulprit = func(data []byte) bool { return bytes.Contains(compact(data), piece) }
 	}
 }
 

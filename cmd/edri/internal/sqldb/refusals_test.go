@@ -14,7 +14,7 @@ func TestARefusalGivesAnExpressionThatIsRight(t *testing.T) {
 		{"max(X)", "data->>'total'", "cast(data->>'total' as numeric)", "1200"},
 		{"sum(X)", "data->>'paid'", "cast(replace(replace(data->>'paid', '$', ''), ',', '') as numeric)", "1240.25"},
 		{"sum(X)", "data->>'euros'", "cast(replace(replace(replace(data->>'euros', ' €', ''), '.', ''), ',', '.') as numeric)", "1203.75"},
-		{"avg(X)", "data->>'n'", "nullif(data->>'n', 'n/a')", "4"},
+		{"avg(X)", "data->>'n'", "cast(nullif(data->>'n', 'n/a') as numeric)", "4"},
 		{"max(data->>X)", "'timing.ms'", "'$.timing.ms'", "900"},
 		{"max(data->>X)", "'user_id'", "'$.userId'", "2"},
 		{"max(data->>X)", "'$.timign.ms'", "'$.timing.ms'", "900"},
@@ -77,4 +77,75 @@ func TestAnErrorAboutOneEventNamesIt(t *testing.T) {
 	}
 	f.wantMistake("select count(*) from events, json_tree(data)", "", "event at position 3")
 	f.want("select sum(data->>'n') from events where json_valid(data)", "3")
+}
+
+func TestARefusalSuggestsOnlyWhatFitsAllValues(t *testing.T) {
+	f := setup(t, Config{})
+	f.add("a", "t", `{"year":"1970-01-01","at":"2001/01/01 00:47","day":"2001/03/01","paid":"$1,200","n":"n/a","size":"5k","price":"1,200"}`)
+	f.add("a", "t", `{"year":"1982-01-01","at":"2001/03/02 10:00","day":"2001/03/02","paid":"-","n":"","size":"7M","price":"3,400"}`)
+	f.add("a", "t", `{"year":"1982-07-01","paid":"$3.50","n":4,"size":1,"due":"2015-01-01T10:00:00Z"}`)
+	for _, c := range []struct{ question, wrong, corrected, answer string }{
+		{"sum(X >= 1980)", "data->>'year'", "cast(substr(data->>'year', 1, 4) as integer)", "2"},
+		{"sum(X = '1982')", "data->>'year'", "substr(data->>'year', 1, 4)", "2"},
+		{"sum(X != '1982-07')", "data->>'year'", "substr(data->>'year', 1, 7)", "2"},
+		{"sum(X = '2015-01-01')", "data->>'due'", "substr(data->>'due', 1, 10)", "1"},
+		{"sum(X >= '2001-03-01')", "data->>'at'", "datetime(replace(data->>'at', '/', '-'))", "1"},
+		{"sum(X <= '2001-03-01')", "data->>'day'", "datetime(replace(data->>'day', '/', '-'))", "1"},
+		{"sum(X)", "data->>'paid'", "cast(replace(replace(nullif(data->>'paid', '-'), '$', ''), ',', '') as numeric)", "1203.5"},
+		{"avg(X)", "data->>'n'", "cast(nullif(nullif(data->>'n', 'n/a'), '') as numeric)", "4"},
+	} {
+		script := "select " + c.question + " from events"
+		f.wantRefusal(strings.Replace(script, "X", c.wrong, 1), "write "+c.corrected+";")
+		f.want(strings.Replace(script, "X", c.corrected, 1), c.answer)
+	}
+	for _, question := range []string{"data->>'year' > 80", "data->>'due' > '2015/03/01'", "sum(data->>'size')", "sum(data->>'price')", "sum(data->>'at')"} {
+		f.wantRefusal("select "+question+" from events", "and compare only values of one type; if you mean")
+	}
+}
+
+func TestDatesInOtherFormsAreNotMisread(t *testing.T) {
+	f := setup(t, Config{})
+	f.add("a", "t", `{"iso":"2000-01-01","named":"Jun 12 1998","local":"03/25/2016","slashed":"2001/01/01 00:47"}`)
+	f.add("a", "t", `{"iso":"2000-02-01","named":"Dec 31 2046","local":"12/01/2015","slashed":"2001/03/01 10:00"}`)
+	const count = "select count(*) from events where "
+	for _, trap := range []string{"'iso' = 'Jan 1 2000'", "'named' = '1998-06-12'", "'named' in ('1998', '1999')", "'slashed' = '2001/03/01'"} {
+		f.wantRefusal(count+"data->>"+trap, "never equal")
+	}
+	for _, trap := range []string{
+		"select max(data->>'named') from events", "select min(data->>'local') from events", "select id from events order by data->>'named'",
+		count + "data->>'named' >= 'Jan 01 2005'", count + "data->>'named' < '2005'",
+	} {
+		f.wantRefusal(trap, "ordered alphabetically")
+	}
+	for _, right := range []string{"'named' = 'Jun 12 1998'", "'iso' = '2000-01-01'", "'slashed' >= '2001/03/01'", "'named' like '%1998'"} {
+		f.want(count+"data->>"+right, "1")
+	}
+	f.want("select count(*) from events group by data->>'named' order by 1", "1", "1")
+}
+
+func TestANumberAmongNamesIsNoMistake(t *testing.T) {
+	f := setup(t, Config{})
+	for _, title := range []string{`1776`, `300`, `"Avatar"`, `"12 Angry Men"`} {
+		f.add("a", "t", `{"title":`+title+`}`)
+	}
+	const count = "select count(*) from events where data->>'title' "
+	f.want(count+"= 'Avatar'", "1")
+	f.want(count+"!= 'Up'", "4")
+	f.wantRefusal(count+"= '300'", "write 300 without quotes")
+	f.want(count+"= 300", "1")
+	for _, title := range strings.Fields("Alien Big Cars Dune Elf Fargo Gravity Heat Airplane Babe Casino Drive Eraser Face") {
+		f.add("a", "t", `{"title":"`+title+`"}`)
+	}
+	f.want("select max(data->>'title') from events", "Heat")
+	f.want(count+">= 'G'", "2")
+	f.wantRefusal(count+"> 1000", "greater than every number")
+}
+
+func TestAnErrorNamesNoEventThatHasTheValueElsewhere(t *testing.T) {
+	f := setup(t, Config{})
+	f.add("a", "t", `{"date":"1970-01-01","wei":"123456789012345678901"}`)
+	f.add("b", "t", `{"year": "1970-01-01", "car": {"built": "1970-01-01"}, "sum": 123456789012345678901}`)
+	for _, question := range []string{"data->>'year' = 2010", "data->'car'->>'built' = 2010", "data->>'sum'"} {
+		f.wantMistake("select "+question+" from events", "", "event at position 2 of stream b")
+	}
 }

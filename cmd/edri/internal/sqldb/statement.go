@@ -66,6 +66,7 @@ type statement struct {
 	// queries has the first reads of events, and isCulprit recognizes the data of the event that has failed the statement.
 	queries   []client.Query
 	isCulprit func(data []byte) bool
+	summed    string // the last value of sum or avg that is no number, in quotes
 
 	keyQueries []keyQuery     // by the numbers in the hints
 	repeated   map[string]any // each is a *repeatedRead

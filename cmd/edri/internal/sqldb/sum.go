@@ -2,6 +2,7 @@ package sqldb
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"math/big"
 	"strconv"
@@ -72,7 +73,7 @@ func (s *sum) add(value sqlite3.Value, sign int64) {
 			s.statement.refuse("%s would round %.40q; decimal_sum keeps all digits", s.name, text)
 		}
 	default:
-		s.statement.refuseWord(s.name, s.statement.argumentOf(s.name, value.Text()))
+		s.statement.summed = fmt.Sprintf("%.40q", value.Text())
 	}
 	f := value.Float()
 	if math.IsInf(f, 0) {
