@@ -54,18 +54,22 @@ func (d doubtful) correctedFor(want Token, example string) string {
 	between := func(value string) string { return fmt.Sprintf("%s >= %s and %[1]s <= %[2]s", name, value) }
 	have := strings.Trim(example, `"`)
 	bothNumbers := isDecimal([]byte(have)) && isDecimal([]byte(want.Text))
+	_, isTime := readTime([]byte(have))
+	againstYear := d.doubt == otherType && isTime && isYear([]byte(bare)) && (c.op == Equal || c.op.orders())
 	switch {
+	case againstYear && (c.op == Less || c.op == MoreEqual):
+		return name + " " + sign + " " + quote(bare+"-01-01")
 	case d.doubt == noWildcard && strings.HasSuffix(bare, "*"):
 		return name + " prefix " + quote(strings.TrimSuffix(bare, "*"))
 	case d.doubt == numbersAsText:
 		return name + " " + sign + " " + bare
 	case d.doubt == sameTime:
 		return between(value)
-	case d.doubt == withinPeriod:
+	case d.doubt == withinPeriod, againstYear:
 		return wholePeriod(name, c.op, want.Text)
 	case d.doubt == otherDay && c.op != Equal && strings.LastIndexAny(have, "+-") > len(time.DateOnly):
 		return fmt.Sprintf(`%s %s "%.10s 00:00%s"`, name, sign, bare, shown(have[strings.LastIndexAny(have, "+-"):]))
-	case d.doubt == otherLayout && c.op == Equal && meaningOf(valueOf([]byte(example))).kind != kindTime:
+	case d.doubt == otherLayout && c.op == Equal && !isTime:
 		return likeTheEvents + name + " = " + shown(example)
 	case d.doubt != otherType && d.doubt != sameNumber:
 		return ""

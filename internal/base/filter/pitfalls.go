@@ -29,19 +29,20 @@ func (c *condition) isMistaken(have value) bool {
 	return have.kind != kindText || len(have.text) > 0
 }
 
-// maySpellNumber recognizes an amount such as "$7.50", and a code or date that begins with the digits of a wanted
+// maySpellNumber recognizes an amount such as "$7.50", and a code or date with the digits of a wanted
 // number, such as "c-159". A title such as "12 Angry Men" is neither.
 func (c *condition) maySpellNumber(text []byte) bool {
 	if isDecimal(text) || amount().Match(text) {
 		return true
 	}
 	return !prose().Match(text) && slices.ContainsFunc(c.written[:min(len(c.written), few)], func(want Token) bool {
-		return bytes.HasPrefix(digitsOf(text), digitsOf([]byte(want.Text)))
+		number := digitsOf([]byte(want.Text))
+		return bytes.Equal(digitsOf(text), number) || bytes.HasPrefix(text, []byte(want.Text+"-"))
 	})
 }
 
 var (
-	amount = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\p{Sc} +-]*\d[\d.,' ]*[\p{Sc}%]?$`) })
+	amount = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([A-Z]{3} )?[\p{Sc} +-]*\d[\d.,' ]*([\p{Sc}%]| [A-Z]{3})?$`) })
 	prose  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\pL{4} | \pL{4}| \pL+ `) })
 )
 
