@@ -42,8 +42,10 @@ func (c *condition) maySpellNumber(text []byte) bool {
 }
 
 var (
-	amount = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([A-Z]{3} )?[\p{Sc} +-]*\d[\d.,' ]*([\p{Sc}%]| [A-Z]{3})?$`) })
-	prose  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\pL{4} | \pL{4}| \pL+ `) })
+	amount = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([A-Z]{3} )?[\p{Sc} +-]*\d[\d.,' ]*([\p{Sc}%]| [A-Z]{3})?$`)
+	})
+	prose = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\pL{4} | \pL{4}| \pL+ `) })
 )
 
 // digitsOf leaves out leading zeros.

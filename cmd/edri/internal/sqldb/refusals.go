@@ -46,7 +46,11 @@ func (s *statement) refuse(format string, args ...any) {
 			s.blame(e.document)
 		}
 	}
-	s.fail(s.mistake(place, fmt.Sprintf(format, args...), "if you mean the statement as it is, add --unchecked"))
+	hint := "if you mean the statement as it is, add --unchecked"
+	if place != "" && s.words.has("and") {
+		hint = "if a later condition leaves this row out, write that condition first; " + hint
+	}
+	s.fail(s.mistake(place, fmt.Sprintf(format, args...), hint))
 }
 
 // expressionOf returns the SQL that gives an example, or "..." if the value is computed.

@@ -41,6 +41,14 @@ func TestAValueThatTheStatementLeavesOutIsNoMisreading(t *testing.T) {
 	f.want("select count(*) from events where typeof(data->>'n') = 'integer' and data->>'n' > 5", "1")
 }
 
+func TestAnEarlierConditionLeavesAMisreadValueOut(t *testing.T) {
+	f := setup(t, Config{})
+	f.add("a", "cars", `{"year":"2010-01-01"}`)
+	f.add("a", "floods", `{"year":2010}`)
+	f.wantRefusal("select id from events where data->>'year' = 2010 and type like 'flo%'", "write that condition first")
+	f.want("select id from events where type like 'flo%' and data->>'year' = 2010", "1")
+}
+
 func TestTheArithmeticOfSQLiteIsNoMistake(t *testing.T) {
 	f := setup(t, Config{})
 	f.add("a", "t", `{"n":7,"price":19.99}`)
