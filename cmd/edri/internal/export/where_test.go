@@ -38,15 +38,16 @@ func TestAnOlderExportKeepsTheMeaningOfItsWhere(t *testing.T) {
 func TestALaterEventThatTheWhereMisreadsStopsNoFollower(t *testing.T) {
 	slow.Test(t)
 	l := setup(t)
+	l.await("the level", func() bool { return must(l.Status(l.ctx)).FeatureLevel >= feature.WhereConverts })
 	add := func(data string) event.Position {
 		return must(l.Append(l.ctx, "orders", event.ExpectAny, event.Event{ID: data, Source: "/shop", Type: "t", Data: []byte(data)})).Position
 	}
 	var warned string
-	cfg := Config{Query: client.Query{Stream: "orders", Where: "data.n = 7"}, Every: time.Millisecond, Warn: func(w string) { warned += w }}
+	cfg := Config{Query: client.Query{Stream: "orders", Where: "data.n > 5"}, Every: time.Millisecond, Warn: func(w string) { warned += w }}
 	first := add(`{"n":7}`)
 	interrupt, wait := l.follow(cfg)
 	l.awaitRows(1)
-	add(`{"n":"7"}`)
+	add(`{"n":"$7"}`)
 	second := add(`{"n":7,"later":1}`)
 	l.awaitRows(2)
 	interrupt()
