@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
@@ -44,6 +45,7 @@ type payrollBank struct {
 // deploy replaces the worker. After each booking, answer gives the step's error.
 func (b *payrollBank) deploy(r *restorable, list string, answer func(context.Context, string) error) {
 	b.stop()
+	awaitPayrollWorkers(r, 0)
 	code := payrollOf(strings.Fields(list), func(ctx context.Context, who string) (int, error) {
 		if other, ok := workflows.HeartbeatDetails[string](ctx); ok && !strings.EqualFold(other, who) {
 			r.Errorf("the step for %s has the heartbeat of %s", who, other)
@@ -61,7 +63,23 @@ func (b *payrollBank) deploy(r *restorable, list string, answer func(context.Con
 	go func() { ended <- runner.Run(ctx, c) }()
 	b.stop = sync.OnceFunc(func() { cancel(); <-ended })
 	r.Cleanup(b.stop)
-	r.awaits(exitOK, "workflow definitions", "payroll")
+	awaitPayrollWorkers(r, 1)
+}
+
+// awaitPayrollWorkers waits until so many workers are connected. A retry asks only a connected worker for its risks.
+func awaitPayrollWorkers(r *restorable, want int) {
+	c := r.client(io.Discard)
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); <-time.After(10 * time.Millisecond) {
+		list, err := c.WorkflowVersions(r.Context(), "")
+		workers := 0
+		for _, workflow := range list {
+			workers += workflow.Versions[0].Workers
+		}
+		if err == nil && workers == want {
+			return
+		}
+	}
+	r.Fatalf("the cluster does not have %d workers", want)
 }
 
 func (b *payrollBank) has(t *testing.T, want string) {
@@ -104,7 +122,8 @@ func TestOnlyAPersonGivesAStepWithAnotherInputANewID(t *testing.T) {
 
 	// The next deploy needs its own acceptance. Bob and Cy find their ids again.
 	bank.deploy(r, "pay:ann pay:dan pay:cy pay:bob", losesAnswerFor(""))
-	r.says(exitOK, "workflow retry p")
+	r.says(4, "workflow retry p", "new idempotency key")
+	r.says(exitOK, "workflow retry p --accept repeat")
 	r.awaits(exitOK, "workflow failures", "paused")
 	r.says(exitOK, "workflow retry-all payroll --accept repeat")
 	r.awaits(exitOK, "workflow ls", "completed")
