@@ -37,7 +37,7 @@ func TestAlarmsShowRunsOnlyToTheirReaders(t *testing.T) {
 	if _, err := salary.Start(g.ctx, g.admin, 1, workflows.StartOptions{ID: "person-4711"}); err != nil {
 		t.Fatal(err)
 	}
-	for role, reads := range map[string]bool{access.OnCall: true, access.Operator: false, access.Link: false} {
+	for role, reads := range map[string]bool{access.OnCall: true, access.Operator: false} {
 		g.bind(role, role)
 		c, alarms := g.as(role), ""
 		for again := time.Tick(20 * time.Millisecond); !strings.Contains(alarms, "workflow salary"); <-again {
@@ -46,6 +46,10 @@ func TestAlarmsShowRunsOnlyToTheirReaders(t *testing.T) {
 		if strings.Contains(alarms, "person-4711") != reads || strings.Contains(alarms, "XX00") != reads {
 			t.Errorf("%s sees: %s", role, alarms)
 		}
+	}
+	g.bind(access.Link, access.Link)
+	if alarms := g.alarmsFor(g.as(access.Link)); strings.Contains(alarms, "salary") {
+		t.Errorf("another site sees: %s", alarms)
 	}
 }
 
