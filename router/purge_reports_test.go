@@ -37,7 +37,8 @@ func TestAPurgeReadsEachDeadLetterReportOnce(t *testing.T) {
 		t.Helper()
 		got := 0
 		for _, o := range search(stream) {
-			if got += len(o.Purges); len(o.Purges) > 1000 {
+			got += len(o.Purges)
+			if len(o.Purges) > 1000 {
 				t.Errorf("one operation purges %d events, which holds up apply", len(o.Purges))
 			}
 			h.lead(o.Op, o.Body)
