@@ -33,9 +33,9 @@ func TestTheGuidesListEveryOptionOfWorkflowsAndSteps(t *testing.T) {
 		{"python/quickstart.md", "option of a step", "sdk/python/edri/_app.py", "step", pythonMethod},
 		{"python/quickstart.md", "option of a step", "sdk/python/edri/_internal/workflows/definitions.py", "with_", pythonMethod},
 		{"python/quickstart.md", "option of `edri.App`", "sdk/python/edri/_app.py", "__init__", pythonMethod},
-		{"typescript/quickstart.md", "option of a workflow", "sdk/typescript/src/client/runs.ts", "WorkflowOptions", tsInterface},
-		{"typescript/quickstart.md", "option of a step", "sdk/typescript/src/workflows/definitions.ts", "StepOptions", tsInterface},
-		{"typescript/quickstart.md", "option of a step", "sdk/typescript/src/workflows/definitions.ts", "StepDefinition", tsInterface},
+		{"typescript/quickstart.md", "option of a workflow", "sdk/typescript/src/types/workflow-options.ts", "WorkflowOptions", tsInterface},
+		{"typescript/quickstart.md", "option of a step", "sdk/typescript/src/types/step-options.ts", "StepOptions", tsInterface},
+		{"typescript/quickstart.md", "option of a step", "sdk/typescript/src/types/step-options.ts", "StepDefinition", tsInterface},
 		{"reference/sdk/calls.md", "option of `start`", "sdk/python/edri/_internal/client/runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
 	} {
 		text, err := Text("../../docs/" + c.page)

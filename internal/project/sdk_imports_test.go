@@ -12,14 +12,15 @@ import (
 	"testing"
 )
 
-// sdkLayers are the folders of both SDKs, the lowest first. A module imports values only from its own layer and from
+// sdkLayers are the folders of both SDKs, the lowest first. A module imports only from its own layer and from
 // lower layers. The other names in a row are modules at the top of an SDK that belong to the layer.
 var sdkLayers = []string{
 	"runtime location version",
 	"warnings",
 	"values",
+	"types",
 	"checks",
-	"operations errors ops types wire _values",
+	"operations errors ops wire _values",
 	"connection server servers sessions transport",
 	"deliveries consumer",
 	"host thread thread-start",
@@ -33,25 +34,15 @@ var sdkLayers = []string{
 	"index __init__ testing",
 }
 
-// publicTypeImports are the only imports that may close a cycle, and only as "import type". The TypeScript SDK's
-// public types refer to each other, and each is declared beside the function that takes it.
-var publicTypeImports = map[string][]string{
-	"workflows/context": {"workflows/definitions"},
-	"checks/options":    {"handlers/definitions", "client/queues", "client/runs", "worker/work", "workflows/definitions"},
-	"checks/signatures": {"client", "workflows/definitions"},
-	"types":             {"operations/event-types"},
-}
-
 // sdkImport is an import of a module, such as "host/link", by another module of its SDK.
 type sdkImport struct {
-	from, to  string
-	onlyTypes bool
+	from, to string
 }
 
-func TestTheSDKsImportValuesOnlyFromLowerLayers(t *testing.T) {
+func TestTheSDKsImportOnlyFromLowerLayers(t *testing.T) {
 	t.Parallel()
 	for _, i := range slices.Concat(pythonImports(t), typeScriptImports(t)) {
-		if sdkLayerOf(t, i.to) > sdkLayerOf(t, i.from) && !i.onlyTypes {
+		if sdkLayerOf(t, i.to) > sdkLayerOf(t, i.from) {
 			t.Errorf("%s imports %s, which is in a higher layer", i.from, i.to)
 		}
 	}
@@ -75,9 +66,7 @@ func TestTheTypeScriptSDKHasNoImportCycles(t *testing.T) {
 	t.Parallel()
 	imports := map[string][]string{}
 	for _, i := range typeScriptImports(t) {
-		if !i.onlyTypes || !slices.Contains(publicTypeImports[i.from], i.to) {
-			imports[i.from] = append(imports[i.from], i.to)
-		}
+		imports[i.from] = append(imports[i.from], i.to)
 	}
 	checked := map[string]bool{}
 	var visit func(path []string, name string)
@@ -99,15 +88,17 @@ func TestTheTypeScriptSDKHasNoImportCycles(t *testing.T) {
 }
 
 var (
-	typeScriptImport = regexp.MustCompile(`(?m)^(?:import|export) (type )?(?:[^;"]* from )?"(\.[\w./-]+)\.js"`)
+	// typeScriptImport finds `from "./x.js"` of an import or export, `import "./x.js"` and `import("./x.js")`.
+	typeScriptImport = regexp.MustCompile(`\b(?:from|import)\s*\(?\s*["'](\.[\w./-]+)\.js["']`)
 	pythonImport     = regexp.MustCompile(`(?m)^ *from \.(\.*)([\w.]*) import (\w*)`)
 	pythonTypesBlock = regexp.MustCompile(`(?m)^if TYPE_CHECKING:.*\n(?:(?: .*)?\n)*`)
 )
 
+// typeScriptImports includes the imports of types.
 func typeScriptImports(t *testing.T) (all []sdkImport) {
 	for module, source := range sdkModules(t, "sdk/typescript/src", ".ts") {
 		for _, match := range typeScriptImport.FindAllStringSubmatch(source, -1) {
-			all = append(all, sdkImport{module, path.Join(path.Dir(module), match[2]), match[1] != ""})
+			all = append(all, sdkImport{module, path.Join(path.Dir(module), match[1])})
 		}
 	}
 	if known := (sdkImport{from: "workflows/copy", to: "warnings/warnings"}); !slices.Contains(all, known) {

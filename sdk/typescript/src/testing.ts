@@ -10,10 +10,11 @@ import { type Duration, milliseconds } from "./values/duration.js";
 import { EdriError } from "./errors.js";
 import { ownURL } from "./location.js";
 import * as rules from "./checks/options.js";
+import { workerRules, type WorkOptions } from "./worker/options.js";
 import { checked, only, shape } from "./checks/rules.js";
 import type { Run } from "./types.js";
 import type { Message } from "./wire.js";
-import { type WorkOptions, work } from "./worker/work.js";
+import { work } from "./worker/work.js";
 
 export interface TestOptions
   extends Pick<WorkOptions, "workflows" | "steps" | "handlers" | "concurrency" | "warn" | "around" | "inherit">,
@@ -37,7 +38,7 @@ export interface TestCluster {
 /** Starts a cluster and a worker for one test. */
 export async function testCluster(options: TestOptions): Promise<TestCluster> {
   const judge = rules.judgeOf(options);
-  options = checked(shape({ ...rules.worker, binary: rules.text }), options, "options of testCluster", judge);
+  options = checked(shape({ ...workerRules, binary: rules.text }), options, "options of testCluster", judge);
   const { url, end } = await startServer(options.binary ?? (env.EDRI_BINARY || findBinary()));
   const client = new Client({ servers: url, hosts: url, token: null, tls: {}, warn: options.warn });
   const stop = new AbortController();
@@ -50,7 +51,7 @@ export async function testCluster(options: TestOptions): Promise<TestCluster> {
   };
   try {
     await new Promise<void>((onReady, reject) => {
-      working = work({ ...only(rules.worker, options), client, grace: 100, signal: stop.signal, onReady });
+      working = work({ ...only(workerRules, options), client, grace: 100, signal: stop.signal, onReady });
       working.catch(reject);
     });
   } catch (error) {

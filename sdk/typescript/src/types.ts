@@ -1,7 +1,7 @@
-import type { Named, Schema } from "./operations/event-types.js";
-import type { Filter } from "./operations/filter.js";
+import type { Named, Schema } from "./types/schema.js";
+import type { Filter } from "./types/filter.js";
 
-export type { Certificates, ClientOptions } from "./client/options.js";
+export type { Certificates, ClientOptions } from "./types/client-options.js";
 
 export type Attributes = Record<string, string | number | boolean>;
 

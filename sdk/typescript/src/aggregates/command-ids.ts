@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import type { Client } from "../client.js";
-import type { Named } from "../operations/event-types.js";
+import type { Named } from "../types/schema.js";
 import { digestOf } from "../values/input-digest.js";
 import { EdriError, hasCode } from "../errors.js";
 import { settingsOf } from "../connection/client-settings.js";

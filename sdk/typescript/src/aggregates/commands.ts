@@ -10,7 +10,7 @@ import { settingsOf } from "../connection/client-settings.js";
 import * as rules from "../checks/options.js";
 import { checked, condition, nonEmpty, optional, shape, text } from "../checks/rules.js";
 import type { Attributes, Effect } from "../types.js";
-import type { Write } from "../workflows/definitions.js";
+import type { Write } from "../types/write.js";
 
 const ownAttributes = ["commandid", "commanddigest", "edridecided", "subject", "datacontenttype"];
 

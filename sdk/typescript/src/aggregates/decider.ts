@@ -15,7 +15,7 @@ import * as rules from "../checks/options.js";
 import { callback, checked, listOf, optional, shape, text } from "../checks/rules.js";
 import { Tries } from "../connection/tries.js";
 import type { Effect, Op } from "../types.js";
-import type { Write } from "../workflows/definitions.js";
+import type { Write } from "../types/write.js";
 
 export type { CommandOptions };
 

@@ -1,16 +1,16 @@
 // The rules of the options that several calls share.
 
-import type { HandlerOptions } from "../handlers/definitions.js";
+import type { HandlerOptions } from "../types/handler-options.js";
 import { type Judge, throwing } from "../warnings/judge.js";
-import type { KeyLimits, Limits } from "../client/queues.js";
+import type { KeyLimits, Limits } from "../types/queue.js";
 import { doubt, lenient } from "./mistakes-stored.js";
 import { checkDefaults } from "./releases.js";
 import * as is from "./rules.js";
 import { anything, condition, type Fields, listOf, nonEmpty, nullable, optional, type Rule, shape } from "./rules.js";
-import type { WorkflowOptions } from "../client/runs.js";
+import type { WorkflowOptions } from "../types/workflow-options.js";
 import type * as types from "../types.js";
-import type { WorkOptions } from "../worker/work.js";
-import type { RetryPolicy, StepDefinition, Write } from "../workflows/definitions.js";
+import type { RetryPolicy, StepDefinition } from "../types/step-options.js";
+import type { Write } from "../types/write.js";
 
 export const text = optional(is.text);
 export const texts = optional(listOf(is.text));
@@ -241,7 +241,7 @@ export const keyLimits = shape<KeyLimits>({ key: is.text, atOnce: integer, rate:
 
 const declared = is.including({ name: is.text, limits });
 const noQueue = is.having("limits", "the result of queue(name, limits)");
-const givenQueue: Rule = (value, ...rest) => (is.has(value, "limits") ? declared : noQueue)(value, ...rest);
+export const givenQueue: Rule = (value, ...rest) => (is.has(value, "limits") ? declared : noQueue)(value, ...rest);
 const queue = optional(givenQueue);
 
 const attempts: Rule = (value, name, judge) => {
@@ -343,20 +343,3 @@ export function judgeOf(options: types.ClientOptions | undefined, ofClient: Judg
   const silence = new Set([ofClient.silence ?? [], is.checked(texts, options?.silence, "the option silence") || []].flat());
   return { ...ofClient, silence: [...silence] };
 }
-
-export const worker: Fields<WorkOptions> = {
-  ...client,
-  workflows: optional(listOf(is.having("code", "the result of workflow(...)"))),
-  steps: optional(listOf(step)),
-  handlers: optional(listOf(is.having("functions", "the result of handler(...)"))),
-  queues: optional(listOf(givenQueue)),
-  client: optional(is.having("subscribe", "a Client")),
-  name: text,
-  concurrency: integer,
-  runs: integer,
-  grace: duration,
-  signal,
-  onReady: callback,
-  around: optional(listOf(is.callback)),
-  inherit: texts,
-};

@@ -1,7 +1,7 @@
 // Rules for the arguments of public calls. Types do not exist at run time, and a run's input may hold anything.
 //
 // A rule returns a value in its declared type, or tells a judge why it cannot. A value that has that type stays the
-// same, so ids and digests do not change. options.ts and signatures.ts say which rule applies where.
+// same, so ids and digests do not change. options.ts and each signatures.ts say which rule applies where.
 
 import { type Duration, milliseconds } from "../values/duration.js";
 import { ExactNumber } from "../values/exact-json.js";

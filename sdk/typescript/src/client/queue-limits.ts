@@ -3,7 +3,8 @@
 import { setImmediate } from "node:timers";
 import { isDeepStrictEqual } from "node:util";
 import { withoutUndefined } from "../checks/rules.js";
-import { encodeLimits, type Queue } from "./queues.js";
+import { encodeLimits } from "./queues.js";
+import type { Queue } from "../types/queue.js";
 import type { Message } from "../wire.js";
 
 /** Calls may make a queue for each customer. The host still creates each further queue with its limits. */

@@ -1,4 +1,5 @@
-import { checkOps, parse, type Schema } from "../operations/event-types.js";
+import { checkOps, parse } from "../operations/event-types.js";
+import type { Schema } from "../types/schema.js";
 import { OutcomeUnknown } from "../errors.js";
 import { decodeProblem } from "../operations/problems.js";
 import { requesting } from "../connection/traces.js";

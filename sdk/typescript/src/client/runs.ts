@@ -1,58 +1,22 @@
 // Calls that read runs or wait for them.
 
-import type { Schema } from "../operations/event-types.js";
-import { type Duration, milliseconds } from "../values/duration.js";
+import { milliseconds } from "../values/duration.js";
 import { describe, Failure, hasCode, OutcomeUnknown, RunFailed } from "../errors.js";
 import { encodeFollowed } from "../operations/run-names.js";
 import { uniqueId } from "../runtime/guards.js";
 import { fromJSON } from "../values/exact-json.js";
-import { encodeLimits, type Queue } from "./queues.js";
+import { encodeLimits } from "./queues.js";
 import { type Transport, Tries } from "../transport.js";
 import type { Attributes, Run, RunState } from "../types.js";
+import type { Startable } from "../types/workflow-options.js";
 import { checkSent } from "../values/round-trip.js";
 import { warn } from "../warnings/warnings.js";
 import { decodeTime, encodeInput, encodeRun, type Message, nanoseconds } from "../wire.js";
 
+export type { Startable };
+
 // A long wait for a run is made of several calls, so that a silent node is noticed.
 const waitMs = 10_000;
-
-export interface WorkflowOptions {
-  /** A description of the workflow for operators. */
-  description?: string;
-  /** Checks the input at the start, and again before the code gets it. */
-  input?: Schema;
-  /** The attributes by which runs are found. */
-  attributes?: Record<string, "string" | "number" | "bool" | "time">;
-  /** How long an ended run is kept. Default: 7 days. */
-  retention?: Duration;
-  /** How many ended runs are kept. Default: no limit. */
-  retentionCount?: number;
-  /** An error that is no Failure fails the run, instead of pausing it. */
-  crashFails?: boolean;
-  /** Types of failures that are outcomes of the business. Such a run is unresolved only if it leaves unfinished work. */
-  expectedErrors?: readonly string[];
-  /**
-   * How long a run waits for its open work after the function has returned, and how long it may clean up after its timeout.
-   * If a paused child delays its compensations, it waits up to a day longer.
-   * Default: 1 minute.
-   */
-  gracePeriod?: Duration;
-  /** Each run waits for a permit of this queue. */
-  queue?: Queue;
-  /** The attribute whose value is a run's key in the queue. */
-  keyAttribute?: string;
-  /** Sets recordInput for all steps. */
-  recordInputs?: boolean;
-}
-
-/** The part of a workflow that its callers need. */
-export interface Startable<In, Out> {
-  readonly name: string;
-  readonly version: number;
-  readonly options: WorkflowOptions;
-  /** Never set. It carries the types. */
-  readonly "~call"?: (input: In) => Out;
-}
 
 export interface QueryOptions {
   /** If false, the query reads exactly the given run. By default it follows the run through continue-as-new, retries and resets. */

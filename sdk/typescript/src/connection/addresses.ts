@@ -1,7 +1,7 @@
 // Finds a client's nodes and credentials in its options and in the environment.
 
 import { env } from "node:process";
-import type { ClientOptions } from "../client/options.js";
+import type { ClientOptions } from "../types/client-options.js";
 import { tokenFile } from "./credentials.js";
 import { Server } from "../server.js";
 

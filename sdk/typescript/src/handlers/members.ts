@@ -17,7 +17,7 @@ import type { Delivery, Effect, Handler } from "../types.js";
 import { unsendable } from "../warnings/refusals.js";
 import type { Message } from "../wire.js";
 import { onProgress } from "../deliveries/uploads.js";
-import type { Write } from "../workflows/definitions.js";
+import type { Write } from "../types/write.js";
 import { Writes } from "../host/effects.js";
 
 type AnyRequest = RequestType<unknown, unknown, unknown>;

@@ -11,7 +11,7 @@ import type { NewEvent, StartOptions } from "../types.js";
 import { checkSent, checkStart } from "../values/round-trip.js";
 import { refusing } from "../warnings/refusals.js";
 import { copyAttributes, encodeData, encodeOp, type Message } from "../wire.js";
-import type { Write } from "../workflows/definitions.js";
+import type { Write } from "../types/write.js";
 
 export class Writes {
   readonly #fields: Record<string, Message[]> = {};

@@ -8,7 +8,7 @@ import { Chooser, reviewMs } from "../connection/distance.js";
 import { describe, EdriError, NoToken } from "../errors.js";
 import type { Settings } from "../connection/client-settings.js";
 import { InputStore } from "./kept-inputs.js";
-import type { QueueLimits } from "../client/queue-limits.js";
+import type { Queue } from "../types/queue.js";
 import { isInterrupted } from "./interrupts.js";
 import { fromJSON } from "../values/exact-json.js";
 import { watchNode } from "../connection/node-monitor.js";
@@ -71,7 +71,7 @@ export class Link {
 
   constructor(
     private readonly settings: Settings,
-    readonly queues: QueueLimits,
+    readonly queues: { add(queue: Queue): void },
   ) {
     this.#chooser = new Chooser(settings.hosts);
     this.#measuresFirst = settings.hosts.length > 1;

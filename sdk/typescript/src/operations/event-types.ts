@@ -7,26 +7,11 @@ import type { Arrived } from "../values/decoded-types.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import * as rules from "../checks/options.js";
 import { checked, shape, text } from "../checks/rules.js";
+import type { Checked, Issue, Named, Schema } from "../types/schema.js";
 import type { NewEvent, Recorded } from "../types.js";
 import { unsendable } from "../warnings/refusals.js";
 
-/** A validator that follows Standard Schema (standardschema.dev), such as those of Zod, Valibot and ArkType. */
-export interface Schema<In = unknown, Out = In> {
-  readonly "~standard": {
-    readonly validate: (value: unknown) => Checked<Out> | Promise<Checked<Out>>;
-    readonly types?: { readonly input: In; readonly output: Out } | undefined;
-  };
-}
-
-type Checked<T> = { readonly value: T; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
-
-interface Issue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-}
-
-/** An event type, or its name. */
-export type Named = string | { readonly type: string };
+export type { Schema };
 
 type More = Pick<NewEvent, "id" | "source" | "attributes">;
 

@@ -1,7 +1,6 @@
 // Commits with an idempotency key.
 
 import { createHash } from "node:crypto";
-import type { Batcher } from "../connection/batcher.js";
 import { EdriError } from "../errors.js";
 import { toJSON } from "../values/exact-json.js";
 import type { Op } from "../types.js";
@@ -9,7 +8,7 @@ import type { Message } from "../wire.js";
 
 /** Returns the commit's result. If the key was used before, the result has only the earlier position. */
 export async function commitOnce(
-  batcher: Batcher,
+  batcher: { addCommit(ops: Message[]): Promise<Message> },
   key: string,
   ops: readonly Op[],
   encoded: Message[],

@@ -12,7 +12,6 @@ import process from "node:process";
 import timers from "node:timers/promises";
 import { tracking } from "./awaited-promises.js";
 import { isOwnFrame } from "../location.js";
-import type { Random } from "../workflows/random.js";
 import { isDeno, realProcess } from "./requirements.js";
 
 export interface Guarded {
@@ -26,7 +25,7 @@ export interface Guarded {
   /** Returns the run's time in milliseconds, or undefined if the real clock applies. It never throws. */
   time(): number | undefined;
   /** Returns the run's random sequence, or undefined if real randomness applies. It never throws. */
-  randomness(): Random | undefined;
+  randomness(): { fraction(): number; uuid(): string } | undefined;
   /** Returns the error to throw for a forbidden call. */
   forbid(message: string): Error;
   /** Takes the error of a promise or callback that the code has not handled in this turn. */

@@ -18,7 +18,8 @@ import { checkValue } from "../values/round-trip.js";
 import { isUnsendable } from "../warnings/refusals.js";
 import { warn } from "../warnings/warnings.js";
 import type { Message } from "../wire.js";
-import type { Attempt, Step, Write } from "../workflows/definitions.js";
+import type { Attempt, Step } from "../workflows/step-definitions.js";
+import type { Write } from "../types/write.js";
 import { Writes } from "../host/effects.js";
 
 // A step may call heartbeat for each row. Only the last of this time is sent.

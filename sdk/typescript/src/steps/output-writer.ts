@@ -7,7 +7,7 @@ import { uniqueId } from "../runtime/guards.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import type { NewEvent } from "../types.js";
 import type { Message } from "../wire.js";
-import type { Write } from "../workflows/definitions.js";
+import type { Write } from "../types/write.js";
 
 const intervalMs = 50;
 const maxEventBytes = 256 << 10;

@@ -3,14 +3,14 @@
 import { Buffer } from "node:buffer";
 import { check, type Defined, type Messages, parse } from "../operations/event-types.js";
 import { EdriError, Problem, Reject } from "../errors.js";
-import type { ServedConversation, TunnelCommitOptions } from "../handlers/definitions.js";
+import type { ServedConversation, TunnelCommitOptions } from "./conversation.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import type { Judge } from "../warnings/judge.js";
 import { checkLine } from "../host/link.js";
 import * as is from "../checks/rules.js";
 import type { Delivery } from "../types.js";
 import { fromBase64, type Message, toBase64 } from "../wire.js";
-import type { Write } from "../workflows/definitions.js";
+import type { Write } from "../types/write.js";
 import { Writes } from "../host/effects.js";
 
 const firstWindow = 65_536;

@@ -2,12 +2,18 @@
 
 import { ExactNumber, fromJSON, toJSON } from "./exact-json.js";
 import { type Judge, onConsole } from "../warnings/judge.js";
-import type { Start } from "../types.js";
 import { warn, warnOnce } from "../warnings/warnings.js";
 
 interface Target {
   name: string;
   options?: { input?: unknown };
+}
+
+/** The values that the start of a run sends. */
+interface Start {
+  workflow: string | Target;
+  input?: unknown;
+  signal?: { name: string; input?: unknown };
 }
 
 /** Says why an object or a bigint would not arrive as it is, with the remedy, or returns "". */

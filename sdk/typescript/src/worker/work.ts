@@ -6,55 +6,24 @@ import { Attempts } from "../steps/attempts.js";
 import { Client } from "../client.js";
 import { Copies } from "../workflows/copies.js";
 import { Deliveries, handlerOf } from "../handlers/members.js";
-import { type Duration, milliseconds } from "../values/duration.js";
+import { milliseconds } from "../values/duration.js";
 import { EdriError } from "../errors.js";
-import type { Subscriber } from "../handlers/definitions.js";
 import { judgeOfClient, settingsOf } from "../connection/client-settings.js";
 import type { Judge } from "../warnings/judge.js";
 import { Link, NoHost } from "../host/link.js";
-import { type Middleware, wrapHandler } from "../deliveries/middleware.js";
+import { wrapHandler } from "../deliveries/middleware.js";
 import * as rules from "../checks/options.js";
-import { declared, type Queue } from "../client/queues.js";
+import { declared } from "../client/queues.js";
 import { oldestDefaults } from "../checks/releases.js";
 import { checked, only, shape } from "../checks/rules.js";
 import { checkRuntime } from "../runtime/requirements.js";
 import { QueueLimits } from "../client/queue-limits.js";
+import { workerRules, type WorkOptions } from "./options.js";
 import { startUp } from "./startup.js";
 import { Subscriptions } from "../handlers/subscriptions.js";
-import type { ClientOptions } from "../types.js";
 import { VERSION } from "../version.js";
 import { warn } from "../warnings/warnings.js";
 import type { Message } from "../wire.js";
-import type { Step, Workflow } from "../workflows/definitions.js";
-
-export interface WorkOptions extends ClientOptions {
-  /** The workflows that this worker runs. */
-  workflows?: readonly Workflow[];
-  /** All steps that the workflows run. */
-  steps?: readonly Step[];
-  /** The handlers of the subscriptions that this worker consumes. */
-  handlers?: readonly Subscriber[];
-  /** The queues that only calls of ctx.run name. The worker sets their limits when it starts, instead of at their first use. */
-  queues?: readonly Queue[];
-  /** Middleware that wraps each attempt of a step or handler. The first is the outermost. */
-  around?: readonly Middleware[];
-  /** The members of a run's memo that its children and spawned runs inherit. */
-  inherit?: readonly string[];
-  /** Connects as this client does, instead of by the other options. */
-  client?: Client;
-  /** The worker's name for people. Default: HOSTNAME/PID. */
-  name?: string;
-  /** How many attempts of steps run at a time. Default: 100. */
-  concurrency?: number;
-  /** How many runs of each workflow stay in memory. Default: 1,000. */
-  runs?: number;
-  /** How long steps and handlers may go on after the stop. Default: 5 s. */
-  grace?: Duration;
-  /** Stops the worker. Without it, SIGTERM and Ctrl-C do, and a second one ends the process. */
-  signal?: AbortSignal;
-  /** Called each time that a host has accepted the worker. */
-  onReady?: () => void;
-}
 
 // The host cancels work after the grace, and waits as long again. Its goodbye may take this long on top.
 const goodbyeMs = 5000;
@@ -62,7 +31,7 @@ const goodbyeMs = 5000;
 /** Works until it is stopped, and then lets running work finish. It throws if the cluster refuses the worker. */
 export async function work(options: WorkOptions): Promise<void> {
   const ofOptions = rules.judgeOf(options, judgeOfClient(options?.client));
-  options = checked(shape(rules.worker), options, "options of work", ofOptions);
+  options = checked(shape(workerRules), options, "options of work", ofOptions);
   const { workflows = [], handlers = [] } = options;
   if (workflows.length + handlers.length === 0) throw new TypeError("work needs a workflow or a handler");
   const client = options.client ?? new Client(only(rules.client, options));

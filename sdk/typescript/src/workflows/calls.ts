@@ -13,7 +13,8 @@ import type {
   WaitOptions,
 } from "./context.js";
 import { accept, type Copy } from "./copy.js";
-import { type Defined, type Named, nameOf, parse, type Schema } from "../operations/event-types.js";
+import { type Defined, nameOf, parse } from "../operations/event-types.js";
+import type { Named, Schema } from "../types/schema.js";
 import { type Duration, milliseconds } from "../values/duration.js";
 import { Failure } from "../errors.js";
 import { canceled, encodeValue, failureOf, timedOut } from "../operations/failures.js";
@@ -27,12 +28,14 @@ import { doubt } from "../checks/mistakes-stored.js";
 import { mustFit } from "./schema-checks.js";
 import { Scope } from "./scope.js";
 import { BatchWaiter, undecodedSignal } from "./signal-batches.js";
-import { checkMethods, ofContext } from "../checks/signatures.js";
+import { checkMethods } from "../checks/signatures.js";
+import { ofContext } from "./signatures.js";
 import type { NewEvent, Recorded } from "../types.js";
 import { checkStored, takesAsIs } from "../values/round-trip.js";
 import { Waits } from "./waits.js";
 import type { Message } from "../wire.js";
-import { encodeOptions, encodeRetry, type Step, type StepOverrides } from "./definitions.js";
+import { encodeOptions, encodeRetry, type Step } from "./step-definitions.js";
+import type { StepOverrides } from "../types/step-options.js";
 import { namedPolicy, overridden } from "./step-overrides.js";
 
 /** Reports whether a function cannot read any argument. Its length alone does not tell, because of rest parameters. */

@@ -1,11 +1,13 @@
 // The calls of a workflow's code.
 
 import type { Arrived } from "../values/decoded-types.js";
-import type { EventType, Named, RequestType, Schema } from "../operations/event-types.js";
+import type { EventType, RequestType } from "../operations/event-types.js";
+import type { Named, Schema } from "../types/schema.js";
 import type { Duration } from "../values/duration.js";
-import type { Startable } from "../client/runs.js";
+import type { Startable } from "../types/workflow-options.js";
 import type { Filter, NewEvent, Recorded, Run, StartOptions } from "../types.js";
-import type { RetryPolicy, Step, StepOverrides } from "./definitions.js";
+import type { RetryPolicy, StepOverrides } from "../types/step-options.js";
+import type { Step } from "./step-definitions.js";
 
 export interface RunInfo {
   id: string;

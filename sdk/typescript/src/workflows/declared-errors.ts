@@ -10,9 +10,8 @@ import { isPlaying } from "../runtime/guards.js";
 import { Failure } from "../errors.js";
 import { decodeFailure, encodeFailure, recorded, timedOut } from "../operations/failures.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
+import type { ErrorClass } from "../types/step-options.js";
 import type { Message } from "../wire.js";
-
-export type ErrorClass = abstract new (...args: never[]) => Error;
 
 const maxFieldLength = 64 << 10;
 const declaredKey = "edri.declared";

@@ -2,7 +2,8 @@
 
 import { doubt } from "../checks/mistakes-stored.js";
 import type { Copy } from "./copy.js";
-import { check, type Schema } from "../operations/event-types.js";
+import { check } from "../operations/event-types.js";
+import type { Schema } from "../types/schema.js";
 import { describe } from "../errors.js";
 import { unguarded } from "../runtime/guards.js";
 import type { Message } from "../wire.js";

@@ -3,7 +3,8 @@
 import { doubt } from "../checks/mistakes-stored.js";
 import { withoutUndefined } from "../checks/rules.js";
 import type { Judge } from "../warnings/judge.js";
-import type { Removable, RetryPolicy, Step, StepOptions, StepOverrides } from "./definitions.js";
+import type { Removable, RetryPolicy, StepOptions, StepOverrides } from "../types/step-options.js";
+import type { Step } from "./step-definitions.js";
 
 /** Returns the options with which a call runs a step. */
 export function overridden({ name, options: own }: Step, given: StepOverrides, judge: Judge): StepOptions {

@@ -9,7 +9,8 @@ import { Failure } from "../errors.js";
 import { canceled, timedOut } from "../operations/failures.js";
 import { onFirstUse, track } from "../runtime/awaited-promises.js";
 import type { Scope, Waiter } from "./scope.js";
-import { type ErrorClass, errorOf } from "./declared-errors.js";
+import type { ErrorClass } from "../types/step-options.js";
+import { errorOf } from "./declared-errors.js";
 import type { Message } from "../wire.js";
 
 /** Ends a wait with the result of a function, or with its error. */
