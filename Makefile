@@ -105,8 +105,8 @@ PARALLEL = -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2))
 PACKAGES := ./integration/tests/sdk ./integration/tests/nodes ./consensus ./integration/meetings ./integration/tests/... \
             ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
 # The packages whose goroutines share memory.
-CONCURRENT := ./consensus/... ./client/... ./server ./api ./api/internal/... ./workflows/... ./router/... ./managers/... ./gateway/... ./log ./store \
-              ./core ./cron ./timers ./internal/frames ./internal/format/duplex ./internal/node/... ./internal/worker/...
+CONCURRENT := ./consensus/... ./client/... ./server ./server/api/... ./server/host ./server/machines ./workflows/... ./router/... ./managers/... ./gateway/... ./log ./store \
+              ./core ./core/timers ./core/wake ./cron ./internal/frames ./internal/format/duplex ./internal/worker/...
 
 .PHONY: test
 test: ## Run the short tests of every package (some minutes; needs only Go)
@@ -156,7 +156,7 @@ recipes: ## Install Django, FastAPI, Next.js and the agent libraries, with which
 # The tests of these packages run whole nodes or engines under synctest, and can crash Go's race detector with
 # "ThreadSanitizer: CHECK failed" (golang/go#78156). The crash needs two threads that fire timers at the same
 # moment. So these tests run on one processor, where the detector still finds their races.
-CRASH_THE_DETECTOR := ./consensus ./consensus/transport ./cron ./internal/worker/host ./workflows ./workflows/internal/simulator
+CRASH_THE_DETECTOR := ./consensus ./consensus/transport ./cron ./server/host ./workflows ./workflows/internal/simulator
 # The packages of a list that do not crash the detector.
 without_crashes = $(filter-out $(CRASH_THE_DETECTOR),$(shell $(GO) list $(1) | sed -E 's|^github.com/edri-io/edri/?|./|'))
 # Without inlining, our packages compile in two thirds of the time.

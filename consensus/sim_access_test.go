@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 )

@@ -24,8 +24,8 @@ import (
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
-	"github.com/edri-io/edri/internal/node/machines"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/machines"
 )
 
 const simLag = time.Second

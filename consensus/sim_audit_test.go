@@ -6,10 +6,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
 )

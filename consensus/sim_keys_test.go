@@ -17,10 +17,10 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers/kv"
-	"github.com/edri-io/edri/timers"
 )
 
 // withKeys makes every node have keys.

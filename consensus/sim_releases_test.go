@@ -24,7 +24,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/node/machines"
+	"github.com/edri-io/edri/server/machines"
 )
 
 // These tests open the files that the releases have written (see server/golden_test.go) on several nodes.

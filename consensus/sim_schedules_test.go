@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/node/machines"
+	"github.com/edri-io/edri/server/machines"
 )
 
 // schedule makes every node run schedules, and one have a wrong clock.

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edri-io/edri/core/wake"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/log"
 )
 

@@ -17,8 +17,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/node/machines"
 	"github.com/edri-io/edri/router"
+	"github.com/edri-io/edri/server/machines"
 )
 
 // healBySnapshot ends a partition when only a snapshot can bring the follower up to date.

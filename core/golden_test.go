@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/node/machines"
+	"github.com/edri-io/edri/server/machines"
 )
 
 // Golden entries hold apply to released versions. Each file testdata/entries-VERSION.gz has

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/timers"
 )
 
 // A node of level 1 refuses in apply a state machine's events with long names. So do nodes

@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/inbox"
-	"github.com/edri-io/edri/timers"
 )
 
 // BenchmarkAdvance measures the cost of one fire in the leader's loop, while so many

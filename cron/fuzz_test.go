@@ -7,9 +7,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/managers/kv"
-	"github.com/edri-io/edri/timers"
 )
 
 // Whatever bytes come, decoders and checks return errors.

@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/timers"
 )
 
 // TypeAppendFailed is the type of the event that tells that a delayed event could not be

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/timers"
 )
 
 // With id_per_time, several delayed events can share a source and id. The key of each row then ends with its due time:

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/inbox"
-	"github.com/edri-io/edri/timers"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/coretest"
+	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/node/machinetest"
 )
 
 // slowRuns are runs that need time to end when they are canceled. As a state machine it has

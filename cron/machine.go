@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/timers"
 )
 
 // Requests has the parts of the router's machine that this one needs.

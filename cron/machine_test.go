@@ -10,10 +10,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/managers/kv"
-	"github.com/edri-io/edri/timers"
 )
 
 func with(change func(*edriv1.ScheduleSpec)) *edriv1.ScheduleSpec {

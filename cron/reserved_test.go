@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/timers"
 )
 
 func TestSchedulesAppendNothingThatIsReserved(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edri-io/edri/gateway/internal/live"
 	"github.com/edri-io/edri/gateway/internal/problems"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
-	"github.com/edri-io/edri/gateway/live"
 )
 
 // loginRetryPause is the time between two checks of a login while the cluster does not answer.

@@ -16,11 +16,11 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/eventdata"
 	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/live"
 	"github.com/edri-io/edri/gateway/internal/problems"
 	"github.com/edri-io/edri/gateway/internal/reasons"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/internal/templates"
-	"github.com/edri-io/edri/gateway/live"
 )
 
 // showForm sends a browser the page of its form again, if err is a refusal of that form. Otherwise it

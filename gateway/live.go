@@ -17,9 +17,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/eventdata"
 	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/live"
 	"github.com/edri-io/edri/gateway/internal/problems"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
-	"github.com/edri-io/edri/gateway/live"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/sse"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/edri-io/edri/gateway/internal/eventdata"
 	"github.com/edri-io/edri/gateway/internal/headers"
+	"github.com/edri-io/edri/gateway/internal/live"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
-	"github.com/edri-io/edri/gateway/live"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
-	"github.com/edri-io/edri/gateway/live"
+	"github.com/edri-io/edri/gateway/internal/live"
 )
 
 // A page that shows all of its data does not show who was there first.

@@ -7,9 +7,9 @@ import (
 	"net/url"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/gateway/internal/live"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/internal/ws"
-	"github.com/edri-io/edri/gateway/live"
 )
 
 var errNoEvents = event.Errorf(event.CodeUnavailable, "the gateway cannot follow the events")

@@ -13,13 +13,13 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/machinetest"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/subconfig"
-	"github.com/edri-io/edri/timers"
 )
 
 // bodyOf returns the number and the message of an operation.

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
 )

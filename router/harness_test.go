@@ -12,13 +12,13 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/machinetest"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/router/internal/token"
-	"github.com/edri-io/edri/timers"
 )
 
 // witness is a machine that keeps its notes, or passes them on to another observer.

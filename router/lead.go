@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/router/internal/effectid"
 	"github.com/edri-io/edri/router/internal/note"
-	"github.com/edri-io/edri/timers"
 )
 
 const (

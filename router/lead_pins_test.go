@@ -10,8 +10,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/router/internal/rows"
 )
 

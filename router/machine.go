@@ -2,12 +2,12 @@ package router
 
 import (
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router/internal/deliveries"
 	"github.com/edri-io/edri/router/internal/purge"
 	"github.com/edri-io/edri/router/internal/requests"
 	"github.com/edri-io/edri/router/internal/rows"
-	"github.com/edri-io/edri/timers"
 )
 
 // Machine is the replicated state machine of subscriptions and requests.

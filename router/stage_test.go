@@ -13,10 +13,10 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/node/machinetest"
 )
 
 // stage is a hall with a leader's dispatcher, which does a step when the test says so.

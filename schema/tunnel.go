@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/tunnelmsg"
 )
 
 // Tunnel names an event type that opens a conversation between a caller and one handler. The opening
@@ -25,31 +26,19 @@ func (t Tunnel[In, Out]) Describe() Description {
 }
 
 // Message is a message of a tunnel, for programs that do not know its Go type.
-type Message struct {
-	// Number counts the messages of one direction, from 1. Send ignores it.
-	Number uint64
-	Kind   MessageKind
-	// Data has at most 1 MiB.
-	Data []byte
-}
+type Message = tunnelmsg.Message
 
 // MessageKind says what the data of a Message is.
-type MessageKind uint8
+type MessageKind = tunnelmsg.MessageKind
 
 // The kinds of messages.
 const (
-	MessageBytes MessageKind = iota
-	MessageText              // UTF-8
-	MessageJSON
+	MessageBytes = tunnelmsg.MessageBytes
+	MessageText  = tunnelmsg.MessageText // UTF-8
+	MessageJSON  = tunnelmsg.MessageJSON
 	// MessageFile is a File as JSON. Only a receiver of Message gets it as a message.
-	MessageFile
+	MessageFile = tunnelmsg.MessageFile
 )
 
 // File describes the bytes that follow it in a tunnel.
-type File struct {
-	Name string `json:"name,omitempty"`
-	// Type is a media type, such as image/png.
-	Type string `json:"type,omitempty"`
-	// Size is in bytes; 0: not known.
-	Size int64 `json:"size,omitempty"`
-}
+type File = tunnelmsg.File

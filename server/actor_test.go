@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/poison"
 	"github.com/edri-io/edri/internal/base/slow"

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edri-io/edri/access"
-	"github.com/edri-io/edri/api"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/internal/ui/console"
+	"github.com/edri-io/edri/server/api"
+	"github.com/edri-io/edri/server/console"
 )
 
 // consoleGiveUp ends a download while the cluster is unavailable. Pages have shorter limits of their own.

@@ -5,12 +5,12 @@ import (
 	"crypto/rand"
 	"time"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/ui/console"
+	"github.com/edri-io/edri/server/console"
 )
 
 // sessionCheckWithin is how long a request of the console waits for its node to catch up with the leader.

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/worker/host"
+	"github.com/edri-io/edri/server/host"
 )
 
 // serveWorker is the host of one worker in another language. It calls the cluster with the rights of the

@@ -14,8 +14,8 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/host"
 )
 
 // hostBusyTunnel connects a worker with a long grace to a node. It takes a tunnel, and writes a thousand commits.

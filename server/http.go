@@ -10,11 +10,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/edri-io/edri/api"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/silence"
-	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/router/connector"
+	"github.com/edri-io/edri/server/api"
+	"github.com/edri-io/edri/server/host"
 )
 
 // openHTTP prepares the HTTP server: the API, and the pages for operators. hosts are the

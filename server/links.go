@@ -7,10 +7,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/router/connector"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/ui/linkfields"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/linkfields"
 )
 
 // linksKey has no flag and no variable.

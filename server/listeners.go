@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edri-io/edri/api"
 	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/server/api"
 )
 
 // handed is a listener for connections that somebody else has accepted.

@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 )

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/managers"
 )

@@ -14,8 +14,8 @@ import (
 	"connectrpc.com/connect"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/rpcnames"

@@ -4,8 +4,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/cron"
-	"github.com/edri-io/edri/timers"
 )
 
 // timesCollector reads the figures of schedules and timers when it is asked.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/server/login"
 )

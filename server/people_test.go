@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"

@@ -12,13 +12,13 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
-	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/host"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/fault"
-	"github.com/edri-io/edri/internal/node/machines"
+	"github.com/edri-io/edri/server/machines"
 )
 
 // ErrNotEmpty says that the target directory of a restore is not empty.

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/edri-io/edri/access"
-	"github.com/edri-io/edri/api"
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server/api"
 	"github.com/edri-io/edri/server/login"
 )
 

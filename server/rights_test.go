@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 )
 

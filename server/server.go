@@ -13,20 +13,20 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/silence"
-	"github.com/edri-io/edri/internal/node/machines"
-	"github.com/edri-io/edri/internal/virtual"
-	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/router/connector"
+	"github.com/edri-io/edri/server/host"
 	"github.com/edri-io/edri/server/internal/lockouts"
+	"github.com/edri-io/edri/server/machines"
+	"github.com/edri-io/edri/server/virtual"
 )
 
 // How long the parts of a graceful stop may take: together less than stopWithin,

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"

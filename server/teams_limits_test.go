@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/workflows"

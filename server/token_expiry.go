@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 )

@@ -5,9 +5,9 @@ import (
 	"context"
 	"strings"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/router/tunnels"
 )
 

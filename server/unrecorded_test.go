@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"

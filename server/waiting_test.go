@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/internal/base/slow"
 )
 

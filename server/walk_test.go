@@ -18,9 +18,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
@@ -424,7 +424,7 @@ func pathsOf(t *testing.T) (paths []string) {
 	t.Helper()
 	var files []string
 	for _, folder := range []string{"", "internal/*/", "internal/services/*/"} {
-		found, err := filepath.Glob("../api/" + folder + "*.go")
+		found, err := filepath.Glob("api/" + folder + "*.go")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -138,7 +138,7 @@
 // decode. replay_signals.go compares how many signals the code takes. deploy_questions.go finds changed unfinished
 // calls. machine_arrival_order.go keeps timers in order with the other inputs.
 //
-// The code may also be in another language, behind a socket: see foreign.go and package internal/worker/host.
+// The code may also be in another language, behind a socket: see foreign.go and package server/host.
 //
 // # The cost of a crash
 //

@@ -20,8 +20,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/server/servertest"
 )
 

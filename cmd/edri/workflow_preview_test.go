@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/ui/console/consoletest"
+	"github.com/edri-io/edri/server/console/consoletest"
 )
 
 func TestADryRunPreviewsABulkRepairAndGivesItsCutoff(t *testing.T) {

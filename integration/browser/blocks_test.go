@@ -29,7 +29,7 @@ func TestLiveUpdatesDoNotDisturbForms(t *testing.T) {
 	t.Parallel()
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/edri.js" {
-			http.ServeFile(w, r, "../../gateway/live/edri.js")
+			http.ServeFile(w, r, "../../gateway/internal/live/edri.js")
 			return
 		}
 		_, _ = io.WriteString(w, blockPage)

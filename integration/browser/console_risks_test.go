@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/ui/console/consoletest"
+	"github.com/edri-io/edri/server/console/consoletest"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
-	"github.com/edri-io/edri/internal/ui/console/consoletest"
+	"github.com/edri-io/edri/server/console/consoletest"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ui/console"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/console"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // withoutWork are the columns that change nothing for a question about the past.

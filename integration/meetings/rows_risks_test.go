@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/virtual"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/virtual"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/virtual"
+	"github.com/edri-io/edri/server/virtual"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/internal/virtual"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/virtual"
 )
 
 const nodeID = "n1"

@@ -57,7 +57,7 @@ func TestReferenceOfTheSiteFile(t *testing.T) {
 func TestReferenceOfMetrics(t *testing.T) {
 	t.Parallel()
 	var own []string
-	for _, pattern := range []string{"server/*.go", "api/*.go", "api/internal/*/*.go"} {
+	for _, pattern := range []string{"server/*.go", "api/*.go", "server/api/internal/*/*.go"} {
 		inspect(t, pattern, "prometheus", func(_ string, call *ast.CallExpr) {
 			if entry := metricEntry(t, call); entry != "" {
 				own = append(own, entry)

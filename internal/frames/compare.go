@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/schema"
+	"github.com/edri-io/edri/internal/format/tunnelmsg"
 )
 
 // Restart is the data of a frame of KindRestart.
@@ -74,7 +74,7 @@ func (c *comparison) passBytes(data []byte) []byte {
 	for len(data) > 0 && len(c.left()) > 0 {
 		next := c.left()[0]
 		n := min(len(data), len(next.Data)-c.bytes)
-		if next.Kind != schema.MessageBytes || !bytes.Equal(data[:n], next.Data[c.bytes:][:n]) {
+		if next.Kind != tunnelmsg.MessageBytes || !bytes.Equal(data[:n], next.Data[c.bytes:][:n]) {
 			break
 		}
 		data = data[n:]
@@ -178,13 +178,13 @@ func (e *End) resendLocked() error {
 	}
 	restart := Restart{After: c.final, Count: len(c.replies)}
 	for _, f := range c.replies {
-		if f.Kind == schema.MessageFile {
+		if f.Kind == tunnelmsg.MessageFile {
 			restart.Files++
 		}
 	}
 	again := slices.Clip(c.replies[:c.repeated])
 	if c.bytes > 0 {
-		again = append(again, Frame{Kind: schema.MessageBytes, Data: c.left()[0].Data[:c.bytes]})
+		again = append(again, Frame{Kind: tunnelmsg.MessageBytes, Data: c.left()[0].Data[:c.bytes]})
 	}
 	c.end()
 	data, _ := json.Marshal(restart) // it has only numbers

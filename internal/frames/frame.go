@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/tunnelmsg"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/schema"
 )
 
 const (
@@ -26,13 +26,13 @@ const (
 
 const (
 	// KindClose is the kind of a direction's last frame.
-	KindClose = schema.MessageFile + 1
+	KindClose = tunnelmsg.MessageFile + 1
 	// KindRestart is the kind of the frame with which a kept tunnel's handler takes replies back. Its data is a Restart.
 	KindRestart = KindClose + 1
 )
 
 // Frame is an edri.v1.TunnelFrame: a message, the half-close, or a restart.
-type Frame schema.Message
+type Frame tunnelmsg.Message
 
 // Cost is how much the frame counts against windows and limits. The half-close always fits.
 func (f *Frame) Cost() int {
@@ -44,7 +44,7 @@ func (f *Frame) Cost() int {
 
 // Payload is how many bytes the frame adds to its direction's bytes.
 func (f *Frame) Payload() int {
-	if f.Kind == schema.MessageFile || f.Kind == KindRestart {
+	if f.Kind == tunnelmsg.MessageFile || f.Kind == KindRestart {
 		return 0
 	}
 	return len(f.Data)
@@ -96,7 +96,7 @@ func decodeFrame(b []byte) (Frame, error) {
 			f.SetUint64(&frame.Number)
 		case 2:
 			if f.Within(uint64(KindRestart)) {
-				frame.Kind = schema.MessageKind(f.Value)
+				frame.Kind = tunnelmsg.MessageKind(f.Value)
 			}
 		case 3:
 			f.SetBytes(&frame.Data)

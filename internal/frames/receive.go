@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/schema"
+	"github.com/edri-io/edri/internal/format/tunnelmsg"
 )
 
 // ackDelay is how long a live tunnel's receiver waits for more frames before it acknowledges a few.
@@ -164,7 +164,7 @@ func (e *End) popLocked() Frame {
 	r.queue[0], r.queue = Frame{}, r.queue[1:]
 	r.held -= f.Cost()
 	r.read = f.Number
-	if f.Kind == schema.MessageFile {
+	if f.Kind == tunnelmsg.MessageFile {
 		r.file = f.Data
 	}
 	e.readLocked(f.Cost())

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/schema"
+	"github.com/edri-io/edri/internal/format/tunnelmsg"
 )
 
 // StallTime is how long a live tunnel's frames wait for the other end to take any of them.
@@ -99,7 +99,7 @@ func (e *End) sendBytes(data []byte) error {
 	if err := e.restartLocked(); err != nil {
 		return err
 	}
-	return e.sendLocked(Frame{Kind: schema.MessageBytes, Data: data})
+	return e.sendLocked(Frame{Kind: tunnelmsg.MessageBytes, Data: data})
 }
 
 // errGap is wrapped by the error of a frame whose predecessor was not sent.

@@ -9,17 +9,17 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/schema"
+	"github.com/edri-io/edri/internal/format/tunnelmsg"
 )
 
 // contentTypes are those of the events that have messages, by their kinds. Apply uses them.
 var contentTypes = [...]string{
-	schema.MessageBytes: "application/octet-stream",
-	schema.MessageText:  "text/plain; charset=utf-8",
-	schema.MessageJSON:  "application/json",
-	schema.MessageFile:  "application/json",
-	KindClose:           "",
-	KindRestart:         "application/json",
+	tunnelmsg.MessageBytes: "application/octet-stream",
+	tunnelmsg.MessageText:  "text/plain; charset=utf-8",
+	tunnelmsg.MessageJSON:  "application/json",
+	tunnelmsg.MessageFile:  "application/json",
+	KindClose:              "",
+	KindRestart:            "application/json",
 }
 
 // ContentType returns the content type of an event with the frame's data.
@@ -29,32 +29,32 @@ func (f *Frame) ContentType() string { return contentTypes[f.Kind] }
 func FrameOf(contentType string, data []byte) Frame {
 	switch media, _, _ := strings.Cut(contentType, ";"); {
 	case media == "" || strings.HasSuffix(media, "/json") || strings.HasSuffix(media, "+json"):
-		return Frame{Kind: schema.MessageJSON, Data: data}
+		return Frame{Kind: tunnelmsg.MessageJSON, Data: data}
 	case strings.HasPrefix(media, "text/"):
-		return Frame{Kind: schema.MessageText, Data: data}
+		return Frame{Kind: tunnelmsg.MessageText, Data: data}
 	}
-	return Frame{Kind: schema.MessageBytes, Data: data}
+	return Frame{Kind: tunnelmsg.MessageBytes, Data: data}
 }
 
 // Encode returns a value as a frame without a number; see schema.Tunnel. The frame may alias the value.
 func Encode[T any](value T) (f Frame, err error) {
 	switch v := any(value).(type) {
-	case schema.Message:
+	case tunnelmsg.Message:
 		f = (Frame{Kind: v.Kind, Data: v.Data})
 		if v.Kind >= KindClose {
 			return f, event.Errorf(event.CodeInvalid, "there is no kind %d of messages", v.Kind)
 		}
 	case []byte:
-		f = Frame{Kind: schema.MessageBytes, Data: v}
+		f = Frame{Kind: tunnelmsg.MessageBytes, Data: v}
 	case string:
-		f = Frame{Kind: schema.MessageText, Data: []byte(v)}
+		f = Frame{Kind: tunnelmsg.MessageText, Data: []byte(v)}
 	default:
-		f.Kind = schema.MessageJSON
+		f.Kind = tunnelmsg.MessageJSON
 		if f.Data, err = json.Marshal(v); err != nil {
 			return f, lossless.Refused{Err: event.Errorf(event.CodeInvalid, "encode a message: %v", err)}
 		}
 	}
-	if f.Kind == schema.MessageText && !utf8.Valid(f.Data) {
+	if f.Kind == tunnelmsg.MessageText && !utf8.Valid(f.Data) {
 		return f, lossless.Refused{Err: event.Errorf(event.CodeInvalid, "a text message is not UTF-8; send it as bytes")}
 	}
 	return f, nil
@@ -63,13 +63,13 @@ func Encode[T any](value T) (f Frame, err error) {
 // Decode returns the value of a frame, or *event.Error invalid.
 func Decode[T any](f Frame) (value T, err error) {
 	switch into := any(&value).(type) {
-	case *schema.Message:
-		*into = schema.Message(f)
+	case *tunnelmsg.Message:
+		*into = tunnelmsg.Message(f)
 	case *[]byte:
 		*into = f.Data
 	case *struct{}:
 	case *string:
-		if f.Kind != schema.MessageJSON || json.Unmarshal(f.Data, into) != nil {
+		if f.Kind != tunnelmsg.MessageJSON || json.Unmarshal(f.Data, into) != nil {
 			*into = string(f.Data)
 		}
 	default:
@@ -92,7 +92,7 @@ func Send[T any](e *End, number uint64, value T) error {
 
 // nextFor returns the next frame that a receiver of T gets.
 func nextFor[T any](e *End) (Frame, error) {
-	_, all := any((*T)(nil)).(*schema.Message)
+	_, all := any((*T)(nil)).(*tunnelmsg.Message)
 	for {
 		switch f, err := e.Next(); {
 		case err != nil:
@@ -101,7 +101,7 @@ func nextFor[T any](e *End) (Frame, error) {
 			if err := e.restarted(&f, all); err != nil {
 				return Frame{}, err
 			}
-		case all || f.Kind != schema.MessageFile:
+		case all || f.Kind != tunnelmsg.MessageFile:
 			e.gave(f.Number)
 			return f, nil
 		}
@@ -137,27 +137,27 @@ func Receive[T any](e *End) iter.Seq2[T, error] {
 }
 
 // SendFile describes the bytes that follow.
-func (e *End) SendFile(file schema.File) error {
+func (e *End) SendFile(file tunnelmsg.File) error {
 	f, err := Encode(file)
 	if err != nil {
 		return err
 	}
-	return e.Send(Frame{Kind: schema.MessageFile, Data: f.Data})
+	return e.Send(Frame{Kind: tunnelmsg.MessageFile, Data: f.Data})
 }
 
 // File waits for the first frame, and returns the last description of a file. It returns the zero
 // File if there was none.
-func (e *End) File() (schema.File, error) {
+func (e *End) File() (tunnelmsg.File, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if r := &e.in; r.file == nil {
 		if err := e.awaitLocked(); err != nil && err != io.EOF {
-			return schema.File{}, err
+			return tunnelmsg.File{}, err
 		}
-		if len(r.queue) == 0 || r.queue[0].Kind != schema.MessageFile {
-			return schema.File{}, nil
+		if len(r.queue) == 0 || r.queue[0].Kind != tunnelmsg.MessageFile {
+			return tunnelmsg.File{}, nil
 		}
 		e.popLocked()
 	}
-	return Decode[schema.File](Frame{Data: e.in.file})
+	return Decode[tunnelmsg.File](Frame{Data: e.in.file})
 }

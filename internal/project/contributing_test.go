@@ -35,7 +35,7 @@ func TestContributingNamesOnlyWhatExists(t *testing.T) {
 		"`(Test\\w+)`":                 func(m []string) bool { return hasTest(m[1]) },
 		`go test (\S+) -run (Test\w+)`: func(m []string) bool { return inFiles(m[1]+"/*_test.go", "func "+m[2]+"(") },
 		"`make (\\w+)`":                func(m []string) bool { return inFiles("Makefile", "\n"+m[1]+":") },
-		"```go\n(.*)\n```":             func(m []string) bool { return inFiles("api/internal/services/*/*.go", m[1]) },
+		"```go\n(.*)\n```":             func(m []string) bool { return inFiles("server/api/internal/services/*/*.go", m[1]) },
 	} {
 		matches := regexp.MustCompile(pattern).FindAllStringSubmatch(page, -1)
 		if len(matches) == 0 {

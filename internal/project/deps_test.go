@@ -17,281 +17,60 @@ import (
 
 const module = "github.com/edri-io/edri"
 
-// groups are names for several folders in the tables below. Each may name others.
-var groups = map[string]string{
-	"BASE":     "event internal/base/... internal/fault/... internal/pki",
-	"FORMATS":  "BASE internal/format/... internal/forward internal/frames internal/origin",
-	"STATE":    "FORMATS store log core",
-	"MACHINES": "STATE access registry timers router router/links router/tunnels managers/kv cron workflows/engine",
-	"SDK":      "event schema managers workflows client decider",
-	"COMMAND":  "FORMATS SDK internal/ui/... cmd/internal/cli cmd/edri/internal/app cmd/edri/internal/flagvalue cmd/edri/internal/output cmd/edri/internal/payload cmd/edri/internal/complete",
-	"PROTO":    "api/edriv1/...",
+// order lists the top-level folders, the lowest first. A package imports only from its own folder and from earlier ones.
+// managers and workflows also have a node's side, whose packages stand later.
+var order = strings.Fields(`
+	event api internal schema traces managers workflows client decider gateway .
+	store log core consensus router managers/kv managers/push cron workflows/engine
+	bench server sdk examples cmd integration`)
 
-	"HISTORY_TOOL": "FORMATS SDK core access internal/ui/explain cmd/edri/internal/eventrow cmd/edri/internal/rights",
-	"TOOLS": "cmd/edri/internal/certs cmd/edri/internal/conform cmd/edri/internal/export cmd/edri/internal/importer " +
-		"cmd/edri/internal/sqldb cmd/edri/internal/table cmd/edri/internal/testnode",
+// testSupport are the packages that only tests may import. They run a node, or parts of one, so they stand above the order.
+var testSupport = strings.Fields(`
+	client/clienttest managers/managerstest workflows/workflowstest workflows/internal/hooks workflows/internal/simulator server/servertest
+	core/coretest core/machinetest server/console/consoletest cmd/internal/clitest
+	integration/guide integration/harness integration/nginx integration/openruns integration/recipes integration/reference`)
 
-	"ROUTER_FORMATS": "STATE router/internal/rows router/internal/note router/internal/token router/internal/subconfig router/internal/routerop",
+// A ban forbids imports that the order would allow. A name that ends in /... stands for a folder and all below it.
+type ban struct{ from, to, why string }
 
-	"API_NODE":     "MACHINES PROTO consensus internal/node/wake internal/worker/... api/internal/apierror api/internal/auth api/internal/filerelay api/internal/lists api/internal/runevents api/internal/saferules",
-	"API_HANDLERS": "API_NODE consensus/backup schema/... workflows workflows/wire api/internal/backend api/internal/rpc api/internal/reading",
+const (
+	nodeFolders   = "store log/... core/... consensus/... router/... managers/kv managers/push cron/... workflows/engine/... server/..."
+	stateMachines = "core/... router router/internal/... router/links router/tunnels managers/kv cron/... workflows/engine/..."
+	usersPackages = "client decider gateway traces"
+)
 
-	"CLIENT_BASE":    "FORMATS PROTO client/internal/encode client/internal/revisions client/internal/sending client/internal/transport client/internal/rpcerr",
-	"WORKFLOW_PARTS": "workflows/internal/clustertime workflows/internal/errortext workflows/internal/goroutines workflows/internal/jsonvalue workflows/internal/stepoutput workflows/internal/unfinished",
-
-	"ENGINE_FORMATS":  "STATE workflows workflows/internal/unfinished " + inEngine("limits jsonread check attr rows queuerows note history runop"),
-	"ENGINE_FEATURES": "ENGINE_FORMATS timers router " + inEngine("definitions rights runtimers queues waits calls failures unread bulk retention"),
+var bans = []ban{
+	{"internal/base/...", "internal/format/... internal/worker/...", "helpers know no format"},
+	{"store", "event", "rows are only bytes"},
+	{"store log/... core/... consensus/... " + stateMachines, usersPackages, "the lower parts of a node link no SDK"},
+	{stateMachines, "consensus/...", "state machines know nothing of Raft"},
+	{"consensus/raftlog consensus/transport", "log core/...", "Raft's log and transport only carry bytes"},
+	{"server/console/... server/explain", "store consensus/... server", "the console reads by way of a client"},
+	{"bench/... examples/... sdk/conformance/conformer", nodeFolders, "it uses edri as a user does"},
+	{"cmd/...", "store log/... consensus/... router/... cron/... workflows/engine/...", "commands reach a node by way of server or a client"},
+	{"cmd/edri/internal/app cmd/edri/internal/output cmd/edri/internal/payload cmd/internal/cli", "server", "shared packages link no node"},
+	{"cmd/edri/internal/...", "cmd/edri/internal/commands/...", "no group of commands imports another"},
+	{"workflows/engine/internal/...", "workflows/engine/internal/apply workflows/engine/internal/listing workflows/engine/internal/repair",
+		"only the engine itself uses these"},
+	{"workflows/engine/internal/rows workflows/engine/internal/runop workflows/engine/internal/history router/internal/rows router/internal/routerop",
+		"core/timers workflows/engine/internal/runtimers", "codecs touch only their arguments"},
 }
-
-// inEngine returns the folders of some packages of the workflow engine.
-func inEngine(names string) string {
-	const folder = "workflows/engine/internal/"
-	return folder + strings.ReplaceAll(names, " ", " "+folder)
-}
-
-// inConsensus returns the folders of some inner packages of consensus.
-func inConsensus(names string) string {
-	const folder = "consensus/internal/"
-	return folder + strings.ReplaceAll(names, " ", " "+folder)
-}
-
-// layers says which folders of this module the code of a folder may import. A
-// name ending in /... stands for the folder and all below it; the longest
-// matching name decides. Every folder with Go code must match one.
-var layers = map[string]string{
-	// The floors of internal/.
-	"internal/base/...":   "BASE",
-	"internal/format/...": "FORMATS schema",
-	"internal/node/...":   "MACHINES consensus workflows internal/node/...",
-	"internal/worker/...": "FORMATS PROTO managers workflows internal/worker/...",
-	"internal/ui/...":     "FORMATS SDK core access internal/ui/...",
-	"internal/project":    "",
-
-	"internal/format/duplex": "PROTO",
-
-	// Exported signatures name the types of these, so their paths are fixed. Each has the rule of its floor.
-	"internal/fault/...": "BASE",
-	"internal/pki":       "BASE",
-	"internal/forward":   "FORMATS",
-	"internal/frames":    "FORMATS schema",
-	"internal/origin":    "FORMATS",
-	"internal/virtual":   "MACHINES consensus workflows internal/node/...",
-
-	// Names and storage.
-	"event":               "",
-	"schema":              "event",
-	"schema/check":        "FORMATS schema",
-	"api/edriv1/...":      "PROTO",
-	"store":               "internal/base/... internal/fault",
-	"log":                 "FORMATS store",
-	"core":                "FORMATS store log",
-	"consensus/raftlog":   "FORMATS store",
-	"consensus/transport": "FORMATS store",
-	"consensus/backup":    "FORMATS store log",
-	"consensus":           "STATE consensus/...",
-
-	// A node's parts, and the packages that serve them. Each imports only from the rows below it.
-	"consensus/internal/leader":     "STATE " + inConsensus("shared proposer succession"),
-	"consensus/internal/packing":    "STATE " + inConsensus("shared disk files snapshot datadir"),
-	"consensus/internal/health":     "STATE " + inConsensus("shared peercall datadir disk files archiver"),
-	"consensus/internal/reads":      "STATE " + inConsensus("shared peercall"),
-	"consensus/internal/files":      "STATE consensus/transport consensus/raftlog " + inConsensus("shared datadir snapshot proposer"),
-	"consensus/internal/succession": "STATE " + inConsensus("shared peercall"),
-	"consensus/internal/proposer":   "STATE " + inConsensus("shared peercall"),
-	"consensus/internal/disk":       "STATE " + inConsensus("shared"),
-	"consensus/internal/shared":     "STATE consensus/transport " + inConsensus("datadir"),
-	"consensus/internal/snapshot":   "STATE consensus/transport",
-	"consensus/internal/datadir":    "STATE",
-	"consensus/internal/peercall":   "STATE",
-	"consensus/internal/archiver":   "STATE consensus/backup consensus/internal/keeper",
-	"consensus/internal/keeper":     "STATE consensus/backup",
-
-	// The state machines.
-	"access":           "FORMATS store core",
-	"timers":           "FORMATS store core",
-	"registry":         "STATE schema/check",
-	"router":           "STATE timers router/internal/...",
-	"router/links":     "STATE",
-	"router/tunnels":   "STATE schema timers router",
-	"managers/kv":      "STATE timers",
-	"cron":             "STATE timers router managers/kv",
-	"workflows/engine": "STATE timers router managers managers/kv cron workflows internal/worker/foreign workflows/internal/unfinished workflows/engine/internal/...",
-
-	// The router's inner packages. Only the first two set timers, and none sees the leader's memory.
-	"router/internal/deliveries": "ROUTER_FORMATS timers router/internal/effectid router/internal/requests",
-	"router/internal/requests":   "ROUTER_FORMATS timers",
-	"router/internal/purge":      "ROUTER_FORMATS",
-	"router/internal/effectid":   "ROUTER_FORMATS",
-	"router/internal/routerop":   "STATE router/internal/rows router/internal/subconfig router/internal/token",
-	"router/internal/subconfig":  "STATE router/internal/rows",
-	"router/internal/rows":       "STATE",
-	"router/internal/note":       "event",
-	"router/internal/token":      "event",
-
-	// Only workflows/engine itself may import apply, listing and repair.
-	"workflows/engine/internal/...":       "ENGINE_FEATURES",
-	"workflows/engine/internal/limits":    "ENGINE_FORMATS",
-	"workflows/engine/internal/jsonread":  "ENGINE_FORMATS",
-	"workflows/engine/internal/check":     "ENGINE_FORMATS",
-	"workflows/engine/internal/attr":      "ENGINE_FORMATS",
-	"workflows/engine/internal/rows":      "ENGINE_FORMATS",
-	"workflows/engine/internal/queuerows": "ENGINE_FORMATS",
-	"workflows/engine/internal/note":      "ENGINE_FORMATS",
-	"workflows/engine/internal/history":   "ENGINE_FORMATS",
-	"workflows/engine/internal/runop":     "ENGINE_FORMATS",
-
-	// What users' programs link.
-	".":              "SDK",
-	"managers":       "FORMATS schema internal/worker/foreign internal/worker/middleware internal/worker/hosted",
-	"workflows":      "FORMATS managers internal/worker/foreign internal/worker/middleware WORKFLOW_PARTS",
-	"workflows/wire": "FORMATS PROTO managers workflows",
-	"client":         "FORMATS PROTO SDK workflows/wire internal/worker/foreign internal/worker/hosted client/internal/...",
-	"decider":        "FORMATS SDK",
-	"traces":         "FORMATS",
-
-	// The inside of the client. None of these may import the client itself.
-	"client/internal/encode":       "FORMATS PROTO",
-	"client/internal/revisions":    "FORMATS PROTO",
-	"client/internal/sending":      "FORMATS",
-	"client/internal/transport":    "FORMATS PROTO",
-	"client/internal/rpcerr":       "FORMATS PROTO client/internal/transport",
-	"client/internal/nodes":        "CLIENT_BASE",
-	"client/internal/tunnelstream": "CLIENT_BASE client/internal/nodes schema",
-	"client/internal/runstreams":   "CLIENT_BASE client/internal/nodes workflows workflows/wire",
-	"client/internal/consumer":     "CLIENT_BASE client/internal/nodes client/internal/tunnelstream managers workflows/wire internal/worker/foreign internal/worker/hosted",
-
-	// The inside of package workflows. None of these may import that package.
-	"workflows/internal/clustertime": "",
-	"workflows/internal/errortext":   "",
-	"workflows/internal/goroutines":  "",
-	"workflows/internal/jsonvalue":   "",
-	"workflows/internal/stepoutput":  "FORMATS",
-	"workflows/internal/unfinished":  "FORMATS",
-
-	// The services of a node.
-	"managers/push":          "FORMATS managers internal/worker/hosted",
-	"router/connector":       "FORMATS PROTO log core consensus router router/links managers client internal/worker/hosted internal/node/wake",
-	"api/internal/runevents": "FORMATS core log workflows workflows/engine",
-
-	"api/internal/...": "FORMATS log workflows",
-	"api":              "MACHINES PROTO consensus consensus/backup schema/... workflows workflows/wire api/internal/... internal/node/wake internal/worker/...",
-	"gateway/...":      "FORMATS schema/... managers client gateway/...",
-	"server/login":     "event store",
-	"server":           "MACHINES PROTO SDK internal/... consensus/... router/connector managers/push workflows/wire api bench server/login server/internal/...",
-
-	"server/internal/lockouts": "BASE core client",
-	"server/internal/restorer": "STATE consensus/backup",
-
-	// The parts of the API. Only two packages of handlers use another one.
-	"api/internal/apierror":          "FORMATS PROTO",
-	"api/internal/filerelay":         "FORMATS PROTO",
-	"api/internal/saferules":         "FORMATS PROTO",
-	"api/internal/lists":             "FORMATS core",
-	"api/internal/auth":              "STATE PROTO access consensus internal/worker/host api/internal/apierror api/internal/runevents",
-	"api/internal/backend":           "API_NODE",
-	"api/internal/rpc":               "API_NODE api/internal/backend",
-	"api/internal/reading":           "API_NODE api/internal/backend",
-	"api/internal/cloudevents":       "API_HANDLERS",
-	"api/internal/services/...":      "API_HANDLERS",
-	"api/internal/services/eventapi": "API_HANDLERS api/internal/services/workflowapi",
-	// The effects of an acknowledgement pass the gate of repairs, as any commit does.
-	"api/internal/services/subscriptionapi": "API_HANDLERS api/internal/services/workflowapi",
-	"api/internal/services/inspectapi":      "API_HANDLERS api/internal/story api/internal/services/...",
-
-	// The parts of the gateway. None imports the gateway itself.
-	"gateway/internal/limits":     "FORMATS",
-	"gateway/internal/headers":    "FORMATS",
-	"gateway/internal/ratelimit":  "FORMATS",
-	"gateway/internal/reasons":    "FORMATS",
-	"gateway/internal/eventdata":  "FORMATS schema/check " + inGateway("headers"),
-	"gateway/internal/problems":   "FORMATS client " + inGateway("eventdata headers"),
-	"gateway/internal/cors":       "FORMATS " + inGateway("headers problems"),
-	"gateway/internal/static":     "FORMATS " + inGateway("headers limits problems"),
-	"gateway/internal/templates":  "FORMATS gateway/live",
-	"gateway/internal/tunnelwire": "FORMATS schema " + inGateway("eventdata limits"),
-	"gateway/internal/sitedef":    "FORMATS client schema/check " + inGateway("accounts cors eventdata headers reasons static templates"),
-	"gateway/internal/openapi":    "FORMATS " + inGateway("eventdata headers sitedef tunnelwire"),
-	"gateway/internal/receive":    "FORMATS managers schema/check " + inGateway("eventdata headers limits problems sitedef spool"),
-
-	// Programs.
-	"cmd/...":             "FORMATS SDK internal/ui/... internal/worker/host schema/check gateway server bench traces cmd/internal/...",
-	"cmd/internal/...":    "BASE client cmd/internal/cli",
-	"sdk/conformance/...": "SDK",
-	"examples/...":        "SDK server",
-	"bench":               "BASE SDK gateway",
-
-	// The command line. No group of commands imports another, and the shared packages do not link the server.
-	"cmd/edri":                       "COMMAND server traces cmd/edri/internal/commands/...",
-	"cmd/edri/internal/...":          "COMMAND",
-	"cmd/edri/internal/commands/...": "COMMAND TOOLS internal/worker/host schema/check gateway server bench traces cmd/internal/...",
-
-	"cmd/edri/internal/importer":  "BASE client cmd/internal/cli cmd/edri/internal/export cmd/edri/internal/table",
-	"cmd/edri/internal/testnode":  "BASE internal/virtual consensus server",
-	"cmd/edri/internal/conform":   "FORMATS SDK internal/virtual sdk/conformance cmd/edri/internal/testnode",
-	"cmd/edri/internal/certs":     "BASE client cmd/internal/cli",
-	"cmd/edri/internal/eventrow":  "FORMATS",
-	"cmd/edri/internal/rights":    "HISTORY_TOOL",
-	"cmd/edri/internal/table":     "HISTORY_TOOL",
-	"cmd/edri/internal/export":    "HISTORY_TOOL",
-	"cmd/edri/internal/sqldb/...": "HISTORY_TOOL cmd/edri/internal/sqldb/flow",
-
-	"cmd/edri/internal/commands/project": "COMMAND examples/starter",
-
-	// For tests.
-	"cmd/internal/clitest":      "integration/reference",
-	"internal/node/machinetest": "FORMATS PROTO core",
-	"core/coretest":             "event core",
-	"managers/managerstest":     "BASE managers internal/format/effecterr",
-	"workflows/workflowstest":   "MACHINES PROTO internal/node/machines client managers workflows workflows/wire workflows/internal/hooks",
-	"workflows/internal/...":    "event workflows workflows/engine workflows/internal/hooks workflows/internal/unfinished",
-	"client/clienttest":         "SDK managers/managerstest workflows/workflowstest",
-	"server/servertest":         "BASE server",
-	"integration/...":           "BASE SDK internal/ui/console server bench integration/...",
-	"integration/harness":       "FORMATS PROTO SDK integration/...",
-	"integration/openruns":      "FORMATS SDK server consensus internal/virtual", // to set a node's clock
-	"integration/bench/replay":  "BASE SDK core consensus/raftlog internal/node/machines",
-	"integration/trial":         "event managers server core consensus",
-}
-
-// testLayers lists the imports that the tests of a folder may have beyond its own layer. Every test
-// may also import FORMATS, PROTO, integration/outside and testSupport.
-var testLayers = map[string]string{
-	"core":                    "MACHINES internal/node/machines",
-	"consensus":               "MACHINES internal/node/... server", // to restore from an archive
-	"router/connector":        "timers",
-	"api":                     "client",
-	"cmd/edri":                "TOOLS gateway cmd/internal/... internal/virtual", // to begin runs with older rules
-	"client":                  "api core server",
-	"cmd/edri/internal/sqldb": "server", // to restore a backup
-	"server":                  "integration/line",
-	"gateway":                 "workflows",                                 // to write the output of a run
-	"workflows":               "workflows/engine workflows/internal/hooks", // to begin runs with older rules
-	"traces":                  "SDK gateway integration/collector",
-	"internal/worker/host":    "SDK",
-	"internal/project":        "internal/node/machines",
-	"integration/meetings":    "consensus gateway internal/ui/...", // to set a node's clock, to send webhooks, and to use the console
-	"integration/...":         "internal/ui/linkfields",
-	"examples/...":            "gateway",
-}
-
-// testSupport are the folders that only tests may import: their code is a test's.
-var testSupport = []string{"internal/ui/console/consoletest", "core/coretest", "internal/node/machinetest", "managers/managerstest", "client/clienttest", "workflows/workflowstest", "server/servertest", "integration/guide", "integration/harness", "integration/nginx", "integration/openruns", "integration/recipes", "integration/reference", "cmd/internal/clitest"}
 
 // external says which folders may import a third-party module, the standard
 // library aside. Other modules are open to every folder.
 var external = map[string][]string{
 	"go.etcd.io/bbolt":                       {"store", "log", "consensus", "consensus/raftlog"},
-	"github.com/hashicorp/raft":              folders("integration/bench/replay consensus consensus/raftlog consensus/transport " + inConsensus("datadir disk files health leader packing peercall proposer reads shared succession")),
+	"github.com/hashicorp/raft":              {"consensus/...", "integration/bench/replay"},
 	"github.com/hashicorp/raft-wal":          {"consensus/raftlog"},
 	"github.com/hashicorp/raft-boltdb/v2":    {"consensus/raftlog"},
-	"connectrpc.com/connect":                 {"internal/format/duplex", "router/connector", "api/...", "client", "client/internal/...", "server", "traces", "integration/collector"},
-	"connectrpc.com/grpcreflect":             {"api"},
-	"github.com/prometheus/client_golang":    {"api", "api/internal/auth", "api/internal/backend", "server"},
+	"connectrpc.com/connect":                 {"api/...", "internal/format/duplex", "router/connector", "client/...", "server/...", "traces", "integration/collector"},
+	"connectrpc.com/grpcreflect":             {"server/api"},
+	"github.com/prometheus/client_golang":    {"server/..."},
 	"github.com/spf13/cobra":                 {"cmd/..."},
 	"github.com/anishathalye/porcupine":      {},
 	"github.com/rogpeppe/go-internal":        {},
 	"pgregory.net/rapid":                     {},
-	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router/internal/routerop", "router/internal/subconfig", "cron", "workflows/wire", "workflows/workflowstest", "internal/node/machinetest", "api/...", "client", "client/internal/...", "traces", "integration/collector"},
+	"google.golang.org/protobuf":             {"event", "api/...", "internal/format/run/...", "client/...", "traces", "log", "core/...", "router/...", "cron", "workflows/...", "server/api/...", "integration/collector"},
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
 	"filippo.io/age":                         {"internal/base/encryption"},
 	"github.com/minio/minio-go/v7":           {"internal/base/objects", "examples/recipes/large-results-go"},
@@ -299,11 +78,11 @@ var external = map[string][]string{
 	"github.com/robfig/cron/v3":              {"cron", "internal/format/crontab"},
 	"github.com/tidwall/btree":               {"store", "log"},
 	"github.com/klauspost/compress":          {"log", "internal/format/archive", "router/connector", "gateway", "gateway/internal/static", "cmd/edri/internal/importer"},
-	"github.com/coder/websocket":             {"gateway/internal/ws", "internal/worker/host"},
+	"github.com/coder/websocket":             {"gateway/internal/ws", "server/host"},
 	"github.com/coreos/go-oidc/v3":           {"server/login"},
 	"golang.org/x/oauth2":                    {"server/login"},
 	"github.com/go-jose/go-jose/v4":          {"server/login"},
-	"go.yaml.in/yaml/v4":                     {"schema/check", "gateway/internal/sitedef", "server", "cmd/..."},
+	"go.yaml.in/yaml/v4":                     {"schema/check", "gateway/internal/sitedef", "server/...", "sdk/conformance/driver", "cmd/..."},
 	"golang.org/x/text":                      {"internal/base/textfile", "gateway/...", "cmd/..."},
 	"github.com/santhosh-tekuri/jsonschema":  {"schema/check"},
 	"github.com/ncruces/go-sqlite3":          {"cmd/edri/internal/sqldb"},
@@ -311,7 +90,7 @@ var external = map[string][]string{
 	"github.com/cloudevents/sdk-go/v2/event": {},
 }
 
-func TestImportsGoDownTheTableOnly(t *testing.T) {
+func TestImportsRunOneWay(t *testing.T) {
 	t.Parallel()
 	for _, f := range goFiles(t) {
 		for _, v := range violations(f) {
@@ -329,7 +108,7 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{dir: "store", imports: []string{module + "/event"}},
 		{dir: "log", imports: []string{"github.com/hashicorp/raft"}},
 		{dir: "consensus/raftlog", imports: []string{module + "/log"}},
-		{dir: "api", imports: []string{"go.etcd.io/bbolt"}},
+		{dir: "server/api", imports: []string{"go.etcd.io/bbolt"}},
 		{dir: "client", imports: []string{module + "/consensus"}},
 		{dir: "cmd/edri/internal/commands/schedule", imports: []string{module + "/cmd/edri/internal/commands/kv"}},
 		{dir: "cmd/edri/internal/app", imports: []string{module + "/server"}},
@@ -338,17 +117,19 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{dir: "server", test: true, imports: []string{"log"}},
 		{dir: "store", imports: []string{"testing/fstest"}},
 		{dir: "internal/fault", imports: []string{"github.com/spf13/pflag"}},
-		{dir: "schema", imports: []string{module + "/schema/check"}},
+		{dir: "internal/frames", imports: []string{module + "/schema"}},
+		{dir: "api/edriv1/wire", imports: []string{module + "/server/api"}},
+		{dir: "managers", imports: []string{module + "/managers/kv"}},
+		{dir: "core/timers", imports: []string{module + "/router"}},
 		{dir: "schema", imports: []string{"github.com/spf13/pflag"}},
-		{dir: "gateway", imports: []string{module + "/internal/node/machines"}},
+		{dir: "gateway", imports: []string{module + "/server/machines"}},
 		{dir: "internal/base/pace", imports: []string{module + "/internal/format/ops"}},
 		{dir: "internal/format/ops", imports: []string{module + "/core"}},
-		{dir: "internal/ui/console", imports: []string{module + "/consensus"}},
-		{dir: "server", imports: []string{module + "/internal/ui/console/consoletest"}},
+		{dir: "server/console", imports: []string{module + "/consensus"}},
+		{dir: "server", imports: []string{module + "/server/console/consoletest"}},
 		{dir: "workflows/engine/internal/apply", imports: []string{module + "/workflows/engine/internal/repair"}},
 		{dir: "workflows/engine/internal/listing", imports: []string{module + "/workflows/engine/internal/apply"}},
 		{dir: "workflows/engine/internal/runop", imports: []string{module + "/workflows/engine/internal/runtimers"}},
-		{dir: "internal/nofloor"},
 		{dir: "core", imports: []string{module}},
 		{dir: "newfolder"},
 		{dir: ".", imports: []string{module + "/server"}},
@@ -365,61 +146,59 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 
 // violations returns the rules that the place and the imports of f break.
 func violations(f goFile) []string {
-	layer, ok := lookup(layers, f.dir)
-	if !ok {
-		return []string{"folder " + f.dir + " is not in the table of layers"}
-	}
-	own := folders(layers[layer])
-	if f.test {
-		extra, _ := lookup(testLayers, f.dir)
-		own = slices.Concat(own, folders("FORMATS PROTO integration/outside "+testLayers[extra]), testSupport, []string{f.dir})
+	if rank(f.dir) < 0 {
+		return []string{"folder " + f.dir + " is not in the order of folders"}
 	}
 	var found []string
 	for _, imported := range f.imports {
-		if why := forbidden(f, own, imported); why != "" {
+		if why := forbidden(f, imported); why != "" {
 			found = append(found, why)
 		}
 	}
 	return found
 }
 
-// inGateway returns the folders of some packages of the gateway.
-func inGateway(names string) string {
-	const folder = "gateway/internal/"
-	return folder + strings.ReplaceAll(names, " ", " "+folder)
-}
-
-// folders returns the folders of a list, with those of its groups.
-func folders(list string) (all []string) {
-	for name := range strings.FieldsSeq(list) {
-		if group, ok := groups[name]; ok {
-			all = append(all, folders(group)...)
-		} else {
-			all = append(all, name)
+// rank returns the place of a package in the order, or -1. The later of two matches is the closer one.
+func rank(dir string) int {
+	for i, folder := range slices.Backward(order) {
+		if matches(folder+"/...", dir) {
+			return i
 		}
 	}
-	return all
+	return -1
+}
+
+// forbiddenInside says why the code in one folder of this module may not import another, "" if it may.
+func forbiddenInside(from, to string) string {
+	switch {
+	case matchesAny(testSupport, from):
+		return ""
+	case matchesAny(testSupport, to):
+		return "production code imports " + to
+	case rank(to) > rank(from):
+		return from + " may not import " + to + ", which is later in the order of folders"
+	}
+	for _, b := range bans {
+		if matchesAny(strings.Fields(b.from), from) && matchesAny(strings.Fields(b.to), to) && !matches(to+"/...", from) && !matches(from+"/...", to) {
+			return from + " may not import " + to + ": " + b.why
+		}
+	}
+	return ""
 }
 
 // forbidden says why f may not import a package, "" if it may.
-func forbidden(f goFile, own []string, imported string) string {
+func forbidden(f goFile, imported string) string {
 	if imported == "log" {
 		return "imports the standard library's log: use the injected slog.Logger"
 	}
 	if imported == module {
 		return "imports the root, which only serves go get"
 	}
-	if inner, ok := strings.CutPrefix(imported, module+"/"); ok {
-		if !matchesAny(own, inner) {
-			return f.dir + " may not import " + inner
-		}
-		if matchesAny(testSupport, inner) && !f.test && !matchesAny(testSupport, f.dir) {
-			return "production code imports " + inner
-		}
-		return ""
-	}
 	if f.test {
 		return ""
+	}
+	if inner, ok := strings.CutPrefix(imported, module+"/"); ok {
+		return forbiddenInside(f.dir, inner)
 	}
 	if (imported == "testing" || strings.HasPrefix(imported, "testing/")) && !matchesAny(testSupport, f.dir) {
 		return "production code imports " + imported
@@ -434,7 +213,7 @@ func forbidden(f goFile, own []string, imported string) string {
 		return f.dir + " may not import " + imported
 	}
 	first, _, _ := strings.Cut(imported, "/")
-	if matchesAny(folders("FORMATS schema"), f.dir) && strings.Contains(first, ".") {
+	if matchesAny([]string{"event", "schema", "internal/..."}, f.dir) && strings.Contains(first, ".") {
 		return f.dir + " may import only the standard library, not " + imported
 	}
 	return ""

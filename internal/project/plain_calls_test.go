@@ -31,7 +31,7 @@ func TestPackagesMeetThroughTypedCalls(t *testing.T) {
 			t.Fatal(err)
 		}
 		findHiddenLinks(syntax, func(n ast.Node, advice string) { t.Errorf("%s: %s", fset.Position(n.Pos()), advice) })
-		if !strings.Contains(f.dir, "internal/") {
+		if slices.Contains(strings.Fields("client managers workflows"), f.dir) {
 			forHosts = append(forHosts, exportedForHosts(syntax)...)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/node/machines"
+	"github.com/edri-io/edri/server/machines"
 )
 
 // Apply decides from the entry and the replicated state alone, or nodes come to different

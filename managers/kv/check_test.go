@@ -11,10 +11,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core/machinetest"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/node/machinetest"
-	"github.com/edri-io/edri/timers"
 )
 
 // bodyOf returns the number and the message of an operation.

@@ -11,10 +11,10 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/machinetest"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/timers"
 )
 
 // cabinet is a core with the machine and its timers.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/timers"
 )
 
 // supersede makes the entry was (which may not have been there) history, cancels its

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/timers"
 )
 
 // Machine is the replicated state machine of keys.

@@ -4,10 +4,10 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/store"
-	"github.com/edri-io/edri/timers"
 )
 
 // rowVersion begins every row but the number of buckets.

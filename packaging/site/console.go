@@ -10,7 +10,7 @@ import (
 	"github.com/yuin/goldmark/extension"
 )
 
-const consoleFolder = root + "/internal/ui/console/incidents"
+const consoleFolder = root + "/server/console/incidents"
 
 func writeConsolePages() error {
 	pages, err := consolePages()

@@ -18,10 +18,10 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
-	"github.com/edri-io/edri/timers"
 )
 
 // The tests run connectors on virtual time. Their clusters are real states in memory without Raft, and

@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/wake"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
 )

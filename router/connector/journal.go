@@ -6,9 +6,9 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/wake"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/router/links"
 )

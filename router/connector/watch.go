@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/edri-io/edri/core/wake"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/log"
 )
 

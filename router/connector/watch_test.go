@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/internal/node/wake"
+	"github.com/edri-io/edri/core/wake"
 )
 
 func TestAReaderSleepsThroughEventsOfItsTypesThatItDoesNotCopy(t *testing.T) {

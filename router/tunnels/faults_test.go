@@ -11,12 +11,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/timers"
 )
 
 // pair is a tunnel between clients of two followers.

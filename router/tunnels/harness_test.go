@@ -16,11 +16,11 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/timers"
 )
 
 // failer has the common methods of *testing.T and *rapid.T.

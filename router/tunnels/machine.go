@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/timers"
 )
 
 // All nodes must use the same values when they execute a commit. Change these limits only with a new feature level.

@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/timers"
 )
 
 // Node is the part of a consensus.Node that this package needs to pass messages between callers and handlers.

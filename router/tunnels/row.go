@@ -8,11 +8,11 @@ import (
 	"iter"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/store"
-	"github.com/edri-io/edri/timers"
 )
 
 const (

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/inbox"
 	"github.com/edri-io/edri/internal/base/wakeup"
-	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 )

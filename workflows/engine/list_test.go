@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/listing"

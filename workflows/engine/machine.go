@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows/engine/internal/apply"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"

@@ -11,11 +11,11 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/node/machines"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/timers"
+	"github.com/edri-io/edri/server/machines"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	"github.com/edri-io/edri/workflows/internal/hooks"

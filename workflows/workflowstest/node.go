@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows/engine"
 	"github.com/edri-io/edri/workflows/internal/hooks"
 )

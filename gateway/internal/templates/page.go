@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/edri-io/edri/gateway/live"
+	"github.com/edri-io/edri/gateway/internal/live"
 )
 
 // Page is a template with the facts that its text gives.

@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/consensus/raftlog"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/node/machines"
+	"github.com/edri-io/edri/server/machines"
 )
 
 // flushInterval is the recorded time between two flushes. It is the longest time that a node waits by default.

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/internal/ui/linkfields"
+	"github.com/edri-io/edri/server/linkfields"
 )
 
 const (

@@ -119,7 +119,7 @@ func TestTheHTTPPageHasAnExampleOfEveryRouteAndProcedure(t *testing.T) {
 	each("../internal/format/rpcnames/names.go", `"/edri\.v1\.(\w+/\w+)"`, 80, func(match []string, command string) bool {
 		return strings.Contains(command, " "+match[1]+" ")
 	})
-	each("../api/*.go ../api/internal/*/*.go ../api/internal/services/*/*.go", `"([A-Z]+) (/[^"{]*)[^"]*"`, 6, func(match []string, command string) bool {
+	each("../server/api/*.go ../server/api/internal/*/*.go ../server/api/internal/services/*/*.go", `"([A-Z]+) (/[^"{]*)[^"]*"`, 6, func(match []string, command string) bool {
 		return strings.Contains(command, "$EDRI_URL"+match[2]) && strings.Contains(command, " -d ") == (match[1] == "POST")
 	})
 	each("../server/http.go", `mux\.Handle\("(/[^"]+)"`, 1, func(match []string, command string) bool {

@@ -14,7 +14,7 @@ import (
 var sources = map[string]struct{ extension, folders string }{
 	"go":         {".go", "client decider managers workflows internal/base/lossless"},
 	"host":       {".go", "managers workflows internal/worker"},
-	"cli":        {".go", "cmd internal/ui"},
+	"cli":        {".go", "cmd server/console server/explain"},
 	"gateway":    {".go", "gateway"},
 	"python":     {".py", "sdk/python/edri"},
 	"typescript": {".ts", "sdk/typescript/src"},

@@ -2,11 +2,11 @@ package deliveries
 
 import (
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/router/internal/requests"
 	"github.com/edri-io/edri/router/internal/rows"
-	"github.com/edri-io/edri/timers"
 )
 
 // Machine executes the operations on subscriptions and their events.

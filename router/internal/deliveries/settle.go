@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -15,7 +16,6 @@ import (
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/router/internal/subconfig"
 	"github.com/edri-io/edri/router/internal/token"
-	"github.com/edri-io/edri/timers"
 )
 
 // Settle applies a member's result for a delivery: ack (done), nak (retry), park (dead letter) or skip. The event must

@@ -4,12 +4,12 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router/internal/note"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/router/internal/subconfig"
-	"github.com/edri-io/edri/timers"
 )
 
 // skippedType is the type of the event that says which pending event a person has skipped, and why.

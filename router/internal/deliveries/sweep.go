@@ -2,9 +2,9 @@ package deliveries
 
 import (
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
-	"github.com/edri-io/edri/timers"
 )
 
 // Sweep deletes one batch of the rows that a seek or a deleted subscription has left behind. After the last batch, it

@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/router/internal/rows"
-	"github.com/edri-io/edri/timers"
 )
 
 // Machine executes the operations on requests and idempotency keys.

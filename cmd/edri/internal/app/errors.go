@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // listError marks an error whose text may have a list, with a line for each item.

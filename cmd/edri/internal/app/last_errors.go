@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // maxErrorsTold is how many last errors of a list go to standard error.

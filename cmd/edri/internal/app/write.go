@@ -6,7 +6,7 @@ import (
 	"reflect"
 
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // WriteDeleted says that a thing of a kind, such as a bucket, is deleted.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // maxMonths is the largest number of minutes that CheckAge takes for a possible number of months.

@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // ParseConsistency parses the value of --consistency.

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/rights"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // timeOrStamp is the hidden column with an event's time, or else its stamp. A column wins over an alias of the same

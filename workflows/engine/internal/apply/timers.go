@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"

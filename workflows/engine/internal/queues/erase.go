@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
 	"github.com/edri-io/edri/workflows/engine/internal/rights"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/timers"
+	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"

@@ -21,7 +21,7 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/textfile"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // RolesCommand returns the command `edri roles`.

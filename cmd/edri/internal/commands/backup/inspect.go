@@ -15,8 +15,8 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // InspectCommand returns the command `edri inspect`.

@@ -15,8 +15,8 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
-	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/explain"
 )
 
 func archiveFlags(cmd *cobra.Command, o *server.ArchiveOptions) {

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/internal/base/shell"
-	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/explain"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"syscall"
 
 	"github.com/edri-io/edri/internal/base/shell"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // ownerWarning returns a warning if root is about to restore into a folder of another user, or below one. Otherwise it returns "".

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/certs"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // defaultAuthority is the authority's folder as 'edri certs create' makes it by default.

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/certs"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // copyInterval is how often certs copy --follow compares the files.

@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/certs"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 func revokeCommand(a *app.App) *cobra.Command {

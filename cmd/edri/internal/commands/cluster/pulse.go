@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // pulseInfo is how a member is, as JSON.

@@ -16,8 +16,8 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/internal/base/connlimit"
 	"github.com/edri-io/edri/internal/base/oslimit"
-	"github.com/edri-io/edri/internal/ui/console"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/console"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // Command returns the command `edri console`.

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/importer"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // defaultImportTimeout is longer than that of other commands: an import that

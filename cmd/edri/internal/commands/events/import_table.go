@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/edri/internal/table"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 const importTableHelp = `With --type or --type-column, FILE has rows, and each row becomes an event. The rows are CSV

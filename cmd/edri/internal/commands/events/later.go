@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // appendLater has an event appended at a time.

@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/internal/base/shell"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // Command returns the command `edri gateway`.

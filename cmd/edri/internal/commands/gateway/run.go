@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/internal/base/remote"
-	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // gatewayFlags are the flags of gateway run.

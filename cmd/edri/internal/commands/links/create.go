@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/ui/linkfields"
+	"github.com/edri-io/edri/server/linkfields"
 )
 
 func createCommand(a *app.App) *cobra.Command {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ui/linkfields"
+	"github.com/edri-io/edri/server/linkfields"
 )
 
 // linkJSON is a link as JSON. Positions and counts are decimal strings, and durations are as Go writes them.

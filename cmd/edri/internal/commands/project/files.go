@@ -13,7 +13,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/examples/starter"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // project has the values for the templates.

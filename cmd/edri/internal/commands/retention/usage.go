@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // shownShares of each kind are printed as text.

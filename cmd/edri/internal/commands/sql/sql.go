@@ -21,7 +21,7 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/base/textfile"
 	"github.com/edri-io/edri/internal/base/zones"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 const sqlHelp = `Run SQL over the cluster's events, keys, runs and steps. The command has SQLite built in,

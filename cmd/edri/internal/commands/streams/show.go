@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/priorwrites"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 func showCommand(a *app.App) *cobra.Command {

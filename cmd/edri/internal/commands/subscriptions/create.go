@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/base/nostart"
 	"github.com/edri-io/edri/internal/base/warnings"
-	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/explain"
 )
 
 func createCommand(a *app.App) *cobra.Command {

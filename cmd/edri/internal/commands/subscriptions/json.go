@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // subscriptionJSON is a subscription as JSON: its name and filter, its fields, and where it

@@ -15,8 +15,8 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/textfile"
-	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/schema/check"
+	"github.com/edri-io/edri/server/explain"
 )
 
 // Command returns the command `edri types`.

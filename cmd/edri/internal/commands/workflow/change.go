@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/base/warnings"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -13,16 +13,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
-	"github.com/edri-io/edri/cmd/edri/internal/conform"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/sdk/conformance/driver"
+	"github.com/edri-io/edri/server/explain"
 )
 
 func conformCommand(a *app.App) *cobra.Command {
-	cfg := conform.Config{Patience: time.Minute, Output: io.Discard}
+	cfg := driver.Config{Patience: time.Minute, Output: io.Discard}
 	var only string
 	cmd := &cobra.Command{
 		Use:   "conform -- PROGRAM [ARGUMENT...]",
@@ -45,7 +45,7 @@ a scenario fails.`,
   edri workflow conform --mode plain --record histories -- python3 conformance.py`,
 		Args: cobra.ArbitraryArgs,
 	}
-	cmd.Flags().StringSliceVar(&cfg.Modes, "mode", conform.Modes, "modes to play")
+	cmd.Flags().StringSliceVar(&cfg.Modes, "mode", driver.Modes, "modes to play")
 	cmd.Flags().StringVar(&only, "only", "", "only scenarios whose names match this regular expression")
 	cmd.Flags().Uint32Var(&cfg.Rules, "rules", replayrules.Newest, "replay rules of the runs: 7, or 5 to test how older runs continue")
 	cmd.Flags().IntVar(&cfg.Faults, "faults", 0, "maximum number of cuts or kills for each scenario; 0 for all")
@@ -57,10 +57,10 @@ a scenario fails.`,
 		if cfg.Only, err = regexp.Compile(only); err != nil {
 			return cli.Usagef("--only: %w", err)
 		}
-		if len(cfg.Modes) == 0 || slices.ContainsFunc(cfg.Modes, func(m string) bool { return !slices.Contains(conform.Modes, m) }) {
-			return cli.Usagef("--mode %q: must be some of %s", strings.Join(cfg.Modes, ","), strings.Join(conform.Modes, ", "))
+		if len(cfg.Modes) == 0 || slices.ContainsFunc(cfg.Modes, func(m string) bool { return !slices.Contains(driver.Modes, m) }) {
+			return cli.Usagef("--mode %q: must be some of %s", strings.Join(cfg.Modes, ","), strings.Join(driver.Modes, ", "))
 		}
-		if !slices.Contains(conform.AllRules, cfg.Rules) {
+		if !slices.Contains(driver.AllRules, cfg.Rules) {
 			return cli.Usagef("--rules %d: must be 5 or 7", cfg.Rules)
 		}
 		if cfg.Faults < 0 {
@@ -79,10 +79,10 @@ a scenario fails.`,
 }
 
 // playScenarios writes a line for each scenario and mode.
-func playScenarios(ctx context.Context, a *app.App, cfg conform.Config) error {
+func playScenarios(ctx context.Context, a *app.App, cfg driver.Config) error {
 	results, failed := 0, 0
 	out := output.NewListWriter(a.Stdout, a.Output)
-	err := conform.Run(ctx, cfg, func(r conform.Result) error {
+	err := driver.Run(ctx, cfg, func(r driver.Result) error {
 		verdict := "ok  "
 		results++
 		if r.Error != "" {
@@ -98,7 +98,7 @@ func playScenarios(ctx context.Context, a *app.App, cfg conform.Config) error {
 		}
 		return errors.Join(out.Item(text, func(b []byte) ([]byte, error) { return output.AppendJSONLine(b, r) }), out.Flush())
 	})
-	if start, ok := errors.AsType[*conform.StartError](err); ok && start.Output != "" {
+	if start, ok := errors.AsType[*driver.StartError](err); ok && start.Output != "" {
 		fmt.Fprintln(a.Stderr, start.Output)
 	}
 	if err := errors.Join(err, out.Close()); err != nil || failed == 0 {

@@ -23,8 +23,8 @@ import (
 	"github.com/edri-io/edri/internal/base/connlimit"
 	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/pki"
-	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/host"
 )
 
 // admitWithin is how long the cluster may take to accept a worker's token. The worker then tries another host.

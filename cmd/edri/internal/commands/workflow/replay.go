@@ -18,11 +18,11 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/cmd/edri/internal/testnode"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/gist"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
+	"github.com/edri-io/edri/server/testnode"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 func TestAdviceNamesItsRunAndNothingElse(t *testing.T) {

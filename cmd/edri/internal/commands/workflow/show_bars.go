@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 )
 
 const barWidth = 32

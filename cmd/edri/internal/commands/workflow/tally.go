@@ -5,7 +5,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/cmd/edri/internal/testnode"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/server/testnode"
 )
 
 // rulesEnv names the environment variable with the replay rules that the test node gives each new run. The SDKs set it

@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
 

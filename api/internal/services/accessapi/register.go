@@ -1,9 +1,0 @@
-package accessapi
-
-import "github.com/edri-io/edri/api/internal/rpc"
-
-// Register adds this package's procedures to a table.
-func Register(t *rpc.Table) {
-	registerRoles(t)
-	registerPeople(t)
-}

@@ -1,9 +1,0 @@
-package inspectapi
-
-import "github.com/edri-io/edri/api/internal/rpc"
-
-// Register adds this package's procedures to a table.
-func Register(t *rpc.Table) {
-	registerInspect(t)
-	registerStory(t)
-}

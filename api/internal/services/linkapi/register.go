@@ -1,8 +1,0 @@
-package linkapi
-
-import "github.com/edri-io/edri/api/internal/rpc"
-
-// Register adds this package's procedures to a table.
-func Register(t *rpc.Table) {
-	registerLinks(t)
-}

@@ -1,0 +1,2 @@
+// Package tunnelmsg has the messages of tunnels. Users know its types by their aliases in package schema.
+package tunnelmsg

@@ -1,0 +1,136 @@
+package reading
+
+import (
+	"bytes"
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/server/api/internal/auth"
+	"github.com/edri-io/edri/server/api/internal/backend"
+	"github.com/edri-io/edri/server/api/internal/runevents"
+	"github.com/edri-io/edri/workflows/engine"
+)
+
+// BeginScan begins a read that leaves out hidden events; from the zero caller none is hidden.
+func BeginScan(ctx context.Context, s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest, tail bool) (*Scan, error) {
+	if _, err := NewQuery(request); err != nil {
+		return nil, err // before the wait
+	}
+	if _, err := newSearch(request.Where, s.Config.Node.Now()); err != nil {
+		return nil, err
+	}
+	fresh, err := backend.NewFreshness(request.Consistency, request.MinPosition)
+	if err != nil {
+		return nil, err
+	}
+	if tail && request.Consistency == edriv1.Consistency_CONSISTENCY_UNSPECIFIED {
+		fresh.Linearizable = false // a tail gets the latest events when they come
+	}
+	if tail && request.Cursor == "" { // it may begin before the cluster does
+		if err := s.UntilCutOff(ctx, s.Config.Node.AwaitCluster); err != nil {
+			return nil, err
+		}
+	}
+	if request.Cursor != "" || len(request.Epoch) > 0 {
+		if err := s.Await(ctx, backend.Freshness{}); err != nil {
+			return nil, err // a node without its state does not know the epoch
+		}
+	}
+	if err := checkEpoch(s, request.Epoch); err != nil {
+		return nil, err // before a wait for a position that this epoch may never have
+	}
+	if request.Cursor != "" {
+		reached, err := reached(s, request.Cursor)
+		if err != nil {
+			return nil, err
+		}
+		fresh.Min = max(fresh.Min, reached)
+	}
+	if err := s.Await(ctx, fresh); err != nil {
+		return nil, err
+	}
+	request, quiet, err := restrictRead(s, reader, request)
+	if err != nil {
+		return nil, err
+	}
+	begun, err := NewScan(s.Config.Node, request, tail)
+	if err == nil {
+		begun.Reader = reader
+		err = begun.warnAtStart(request.Cursor != "" || request.From != 0)
+	}
+	if err == nil && quiet {
+		begun.Warning = ""
+		begun.warnsAtEnd = false
+	}
+	return begun, err
+}
+
+// checkEpoch refuses a read that is meant for another epoch than the cluster's; empty: any.
+func checkEpoch(s *backend.Service, want []byte) error {
+	if len(want) == 0 {
+		return nil
+	}
+	if epoch := s.Epoch(); !bytes.Equal(want, epoch[:]) {
+		return event.Errorf(event.CodeEpochChanged, "the read is for epoch %x, but the cluster has epoch %s", want, epoch)
+	}
+	return nil
+}
+
+// reached returns the position up to which the journal was there when a cursor
+// was made, perhaps on a node that is further than this one: without it a read
+// that goes on here would leave out the events between.
+func reached(s *backend.Service, cursor string) (event.Position, error) {
+	c, err := log.ParseCursor(filter.JournalCursor(cursor), s.Epoch())
+	if err != nil {
+		return 0, err
+	}
+	if c.Reverse {
+		return max(c.Position, 1) - 1, nil
+	}
+	return c.Position, nil
+}
+
+// hiddenStream is read in the place of a stream that the reader may not see: errors would tell that
+// it was purged. Nothing is ever in it.
+const hiddenStream = "edri/hidden"
+
+// restrictRead adapts the read of a stream on which the reader has no right. A run's stream is still read, and
+// each event is checked. If quiet is true, the reader must not be warned of the stream's deleted events.
+func restrictRead(s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest) (_ *edriv1.ReadRequest, quiet bool, err error) {
+	if request.Stream == "" || reader.May(core.Read, core.Streams, request.Stream) {
+		return request, false, nil
+	}
+	request = proto.CloneOf(request)
+	id, ofRun := runevents.RunID(request.Stream)
+	if !ofRun {
+		request.Stream = hiddenStream
+		return request, false, nil
+	}
+	v := s.Config.Node.View()
+	defer v.Close()
+	run, err := engine.RunOf(v, id, 0)
+	may := func(verb core.Verb) bool { return reader.May(verb, core.Workflows, run.Type) }
+	switch {
+	case event.CodeOf(err) == event.CodeNotFound:
+	case err != nil:
+		return nil, false, err
+	case may(core.Read), may(core.Work) && request.Stream == event.RunStreamPrefix+id:
+		return request, false, nil
+	case may(core.Control): // this caller can get the run, and must not conclude that it has no events
+		return nil, false, reader.Needs(core.Right{Verb: core.Read, Object: core.Workflows, Name: run.Type})
+	}
+	// An earlier or a later run with this id may be the reader's.
+	begin := uint64(v.Journal().Begin(log.Query{Stream: request.Stream}))
+	if request.To != 0 && request.To < begin {
+		request.Stream = hiddenStream
+	} else if request.From != 0 || request.Cursor != "" {
+		request.From = max(request.From, begin)
+	}
+	return request, true, nil
+}

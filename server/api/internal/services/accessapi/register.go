@@ -1,0 +1,9 @@
+package accessapi
+
+import "github.com/edri-io/edri/server/api/internal/rpc"
+
+// Register adds this package's procedures to a table.
+func Register(t *rpc.Table) {
+	registerRoles(t)
+	registerPeople(t)
+}

@@ -1,0 +1,8 @@
+package linkapi
+
+import "github.com/edri-io/edri/server/api/internal/rpc"
+
+// Register adds this package's procedures to a table.
+func Register(t *rpc.Table) {
+	registerLinks(t)
+}

@@ -1,0 +1,177 @@
+package console
+
+import (
+	"fmt"
+	"hash/fnv"
+	"html/template"
+	"net/url"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/server/explain"
+)
+
+// functions are what templates may call. A page's file may add its own in init.
+var functions = template.FuncMap{
+	"link": link, "rowID": rowID, "words": strings.Fields,
+	"number": number, "bytes": byteSize, "duration": duration, "plural": plural, "short": shortText,
+	"ago": ago, "exact": exact,
+	"data": dataTree, "preview": preview, "command": command, "edri": shell.Edri,
+	"problem": newProblem, "errorText": gist.Error, "isPanic": explain.IsPanic,
+	"noMatch": func(thing string) problem {
+		return problem{Title: "No " + thing + " matches", Remedy: "The search compares the beginning of the name.", Picture: "empty"}
+	},
+	"empty": func(title, text, command string) problem {
+		return problem{Title: title, Remedy: text, Command: command, Picture: "empty"}
+	},
+}
+
+// link returns the address of a page. pairs are the names and values of its parameters.
+func link(path string, pairs ...any) string { return address(Base+path, setPairs(url.Values{}, pairs)) }
+
+func address(path string, query url.Values) string {
+	if len(query) == 0 {
+		return path
+	}
+	return path + "?" + strings.ReplaceAll(query.Encode(), "%2F", "/") // names are easier to read with their slashes
+}
+
+// setPairs changes values by pairs of name and value. An empty value removes its name.
+func setPairs(values url.Values, pairs []any) url.Values {
+	for i := 0; i+1 < len(pairs); i += 2 {
+		if name, value := textOf(pairs[i]), textOf(pairs[i+1]); value == "" {
+			values.Del(name)
+		} else {
+			values.Set(name, value)
+		}
+	}
+	return values
+}
+
+func textOf(value any) string {
+	if value == nil {
+		return ""
+	}
+	return fmt.Sprint(value)
+}
+
+// rowID returns an HTML id that stays the same for the same parts.
+func rowID(parts ...any) string {
+	hash := fnv.New64a()
+	for _, part := range parts {
+		fmt.Fprint(hash, part, "\x00")
+	}
+	return "r" + strconv.FormatUint(hash.Sum64(), 36)
+}
+
+// floatOf converts a number of any type.
+func floatOf(n any) float64 { return reflect.ValueOf(n).Convert(reflect.TypeFor[float64]()).Float() }
+
+// number writes an integer of any type with commas: 1,234.
+func number(n any) string {
+	digits := fmt.Sprintf("%d", n)
+	for i := len(digits) - 3; i > 0 && digits[i-1] != '-'; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return digits
+}
+
+// rounded writes a number with about three digits.
+func rounded(f float64) string {
+	if f >= 99.5 {
+		return number(int64(f + 0.5))
+	}
+	if f > 0 && f < 0.1 {
+		return strconv.FormatFloat(f, 'g', 1, 64)
+	}
+	return strings.TrimSuffix(strconv.FormatFloat(f, 'f', 1, 64), ".0")
+}
+
+func byteSize(n any) string {
+	size, units := floatOf(n), []string{"B", "KiB", "MiB", "GiB", "TiB"}
+	for size >= 1024 && len(units) > 1 {
+		size, units = size/1024, units[1:]
+	}
+	return rounded(size) + " " + units[0]
+}
+
+// duration writes a duration in its largest unit.
+func duration(d time.Duration) string {
+	if d < 0 {
+		return "−" + duration(-max(d, -1<<62))
+	}
+	for _, unit := range []struct {
+		size time.Duration
+		name string
+	}{{24 * time.Hour, " d"}, {time.Hour, " h"}, {time.Minute, " min"}, {time.Second, " s"}} {
+		if d >= 10*unit.size {
+			return number(int64(d/unit.size)) + unit.name
+		}
+		if d >= unit.size {
+			return rounded(float64(d)/float64(unit.size)) + unit.name
+		}
+	}
+	return rounded(float64(d.Round(10*time.Microsecond))/float64(time.Millisecond)) + " ms"
+}
+
+// plural counts: "1 run", "1,200 runs". many is the plural, if it is not one with an s.
+func plural(n any, one string, many ...string) string {
+	switch {
+	case floatOf(n) == 1:
+		return "1 " + one
+	case len(many) > 0:
+		return number(n) + " " + many[0]
+	}
+	return number(n) + " " + one + "s"
+}
+
+// short cuts a text after n characters.
+func short(n int, text string) string {
+	for i := range text {
+		n--
+		if n < 0 {
+			return text[:i] + "…"
+		}
+	}
+	return text
+}
+
+// exactLayout is a form that every field, filter and command reads. It drops no digit, so that a search at the time of
+// a change finds that change.
+const exactLayout = "2006-01-02 15:04:05.999999999Z07:00"
+
+func exact(t time.Time) string { return t.UTC().Format(exactLayout) }
+
+// ago shows a time relative to now, and the exact time on hover.
+func ago(t time.Time) template.HTML {
+	if t.IsZero() {
+		return "–"
+	}
+	d, text := time.Since(t), "now"
+	for _, unit := range []time.Duration{time.Second, time.Minute, time.Hour, 24 * time.Hour} {
+		if d >= unit {
+			text = duration(d.Truncate(unit))
+		} else if d <= -unit { // a new timer of two days is not due "in 1 d"
+			text = duration(d.Abs().Round(unit))
+		}
+	}
+	if d >= time.Second {
+		text += " ago"
+	} else if d <= -time.Second {
+		text = "in " + text
+	}
+	return template.HTML(`<time datetime="` + explain.Time(t) + `" title="` + exact(t) + `">` + text + `</time>`)
+}
+
+// command shows a command line with a button that copies it.
+func command(line string) template.HTML {
+	if line == "" {
+		return ""
+	}
+	return template.HTML(`<div class="command"><code>` + template.HTMLEscapeString(line) +
+		`</code><button type="button" data-copy aria-label="Copy the command">Copy</button></div>`)
+}

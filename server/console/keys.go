@@ -1,0 +1,246 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/server/explain"
+)
+
+const (
+	revisionsShown = 20
+	// maxHistoryBytes is about how much a page reads of a key's history in one go.
+	maxHistoryBytes = 8 << 20
+	// maxEditedBytes is the size of the largest value that a dialog offers to edit.
+	maxEditedBytes = 64 << 10
+)
+
+func init() {
+	addPage(page{Path: "keys", Template: "keys", Section: "keys", Load: loadKeys})
+	addPage(page{Path: "key", Template: "key", Section: "keys", Load: loadKey})
+	writes := func(a url.Values) []core.Right {
+		return rights(core.Write, core.Keys, a.Get("bucket")+"/"+a.Get("key"))
+	}
+	addAction(action{Name: "key.put", Label: "Edit", Main: true, Needs: writes, Ask: askPut, Command: putCommand, Do: putKey})
+	addAction(action{
+		Name: "key.delete", Label: "Delete", Destructive: true, Needs: writes,
+		Ask: func(_ *visit, a url.Values) (dialog, error) {
+			return dialog{Title: "Delete " + a.Get("key"), Text: "The key is deleted only if it still has the value that you see.", Harmful: true}, nil
+		},
+		Command: func(a url.Values) string {
+			return withFlags(shell.Edri("kv del", a.Get("key")), a, "bucket", "revision").String()
+		},
+		Do: func(v *visit, a url.Values) (outcome, error) {
+			seen, err := revisionSeen(a)
+			if err == nil {
+				_, err = v.client.Bucket(a.Get("bucket")).Delete(v.ctx, a.Get("key"), client.DeleteOptions{Expected: &seen})
+			}
+			return outcome{Text: "Deleted " + a.Get("key") + "."}, err
+		},
+	})
+}
+
+// keyList is the list of buckets, or of one bucket's keys.
+type keyList struct {
+	Buckets []client.BucketInfo
+	Bucket  *client.BucketInfo
+	Keys    []client.KeyEntry
+	List    listFrame
+}
+
+var bucketListing = listing[client.BucketInfo]{
+	noun:   "bucket",
+	cursor: func(r client.BucketInfo) string { return r.Name },
+	columns: []column[client.BucketInfo]{
+		byValue("name", func(r client.BucketInfo) string { return r.Name }),
+		byValue("keys", func(r client.BucketInfo) uint64 { return r.Keys }),
+		byValue("size", func(r client.BucketInfo) uint64 { return r.ValueBytes }),
+	},
+}
+
+var keyListing = listing[client.KeyEntry]{
+	noun:      "key",
+	cursor:    func(r client.KeyEntry) string { return r.Key },
+	time:      func(r client.KeyEntry) time.Time { return r.Stamp },
+	timeLabel: "Changed",
+	columns: []column[client.KeyEntry]{
+		byValue("key", func(r client.KeyEntry) string { return r.Key }),
+		byValue("size", func(r client.KeyEntry) int { return len(r.Value) }),
+		byValue("changed", func(r client.KeyEntry) event.Position { return r.Revision }),
+		byTime("expires", func(r client.KeyEntry) time.Time { return r.Expires }),
+	},
+}
+
+func loadKeys(v *visit) (any, error) {
+	bucket, prefix, after := v.query.Get("bucket"), v.query.Get("prefix"), v.query.Get("after")
+	if bucket == "" {
+		buckets, more, err := take(v.client.BucketsAfter(v.ctx, prefix, after, client.KeyReadOptions{}), listWindow)
+		p := bucketListing.page(v, buckets, more)
+		return keyList{Buckets: p.Rows, List: p.List}, err
+	}
+	v.Title = bucket
+	page, err := v.client.Bucket(bucket).Page(v.ctx, prefix, after, listWindow, client.KeyReadOptions{})
+	if err != nil {
+		return nil, err
+	}
+	p := keyListing.page(v, page.Keys, page.More)
+	list := keyList{Keys: p.Rows, List: p.List}
+	if info, err := v.client.BucketInfo(v.ctx, bucket, client.KeyReadOptions{}); err == nil { // a role may allow only some keys
+		list.Bucket = &info
+	}
+	return list, nil
+}
+
+type keyPage struct {
+	Bucket, Key string
+	Now         *client.KeyEntry // nil: the key does not exist now
+	Changes     []keyChange      // the newest first
+	Cut         bool             // there were earlier changes
+	Past        *pastValue       // nil: the reader has named no time
+}
+
+type keyChange struct {
+	client.KeyEntry
+	Difference []differenceLine // from the value before
+	Same       bool
+}
+
+func loadKey(v *visit) (any, error) {
+	p := keyPage{Bucket: cmp.Or(v.query.Get("bucket"), "default"), Key: v.query.Get("key")}
+	v.Title = p.Key
+	b := v.client.Bucket(p.Bucket)
+	now, missing := b.Get(v.ctx, p.Key, client.KeyReadOptions{})
+	if missing == nil {
+		p.Now = &now
+	} else if !explain.IsMissing(missing) {
+		return nil, missing
+	}
+	list, cut, err := keyHistory(v, b, now, p.Key)
+	if err != nil && !explain.IsMissing(err) { // a deleted bucket still has its events
+		return nil, err
+	}
+	if v.query.Get("at") != "" {
+		p.Past = loadPastValue(v, p.Bucket, p.Key, list)
+	} else if len(list) == 0 && missing != nil && !v.hadKey(p.Bucket, p.Key) {
+		return nil, missing
+	}
+	p.Cut = cut || len(list) > revisionsShown || len(list) == 0
+	for i := len(list) - 1; i >= max(len(list)-revisionsShown, 0); i-- {
+		c := keyChange{KeyEntry: list[i]}
+		if i > 0 && c.Kind == client.KeyPut && list[i-1].Kind == client.KeyPut {
+			c.Difference, c.Same = differenceOf(list[i-1].Value, c.Value), bytes.Equal(list[i-1].Value, c.Value)
+		}
+		p.Changes = append(p.Changes, c)
+	}
+	return p, nil
+}
+
+// keyHistory returns changes of a key, the oldest first. A history of large values can have a gigabyte, so
+// for such a key it goes back from the current value, for a few revisions.
+func keyHistory(v *visit, b *client.Bucket, now client.KeyEntry, key string) (list []client.KeyEntry, cut bool, err error) {
+	const longestHistory = 1000
+	if len(now.Value)*longestHistory <= maxHistoryBytes {
+		return b.History(v.ctx, key, client.KeyReadOptions{})
+	}
+	list = []client.KeyEntry{now}
+	for size := 0; list[0].Revision != now.Created; size += len(list[0].Value) {
+		if len(list) > revisionsShown || size > maxHistoryBytes {
+			return list, true, nil
+		}
+		before, err := b.Get(v.ctx, key, client.KeyReadOptions{At: list[0].Revision - 1})
+		if event.CodeOf(err) == event.CodeCompacted || explain.IsMissing(err) {
+			return list, true, nil
+		} else if err != nil {
+			return nil, false, err
+		}
+		list = slices.Insert(list, 0, before)
+	}
+	return list, false, nil
+}
+
+// askPut offers the value at the argument "revision" for editing, or a new key if the revision is 0.
+func askPut(v *visit, a url.Values) (dialog, error) {
+	seen, err := revisionSeen(a)
+	if err != nil {
+		return dialog{}, err
+	}
+	value := field{Name: "value", Label: "Value", Lines: 10}
+	kind := field{Name: "content-type", Label: "Content type", Value: "application/json", Hint: "text/plain for text"}
+	life := field{Name: "ttl", Label: "Time to live", Hint: "such as 30m; 0 for no expiry; empty for the bucket's default"}
+	if seen == 0 {
+		key := field{Name: "key", Label: "Key", Value: a.Get("key"), Required: true}
+		return dialog{Title: "New key in " + a.Get("bucket"), Text: "The key is set only if it does not exist.", Fields: []field{key, value, kind, life}}, nil
+	}
+	e, err := v.client.Bucket(a.Get("bucket")).Get(v.ctx, a.Get("key"), client.KeyReadOptions{})
+	if err != nil {
+		return dialog{}, err
+	}
+	kind.Value, life.Value = e.ContentType, "0"
+	if !e.Expires.IsZero() {
+		life.Value = event.FormatDays(max(time.Until(e.Expires).Round(time.Second), time.Second))
+	}
+	if e.Revision == seen && survivesEditing(e.Value) {
+		value.Value = string(e.Value)
+	} else {
+		value.Hint, value.Required = "The value is not shown here: it has changed, is large, or is not plain text. What you type replaces it.", true
+	}
+	text := fmt.Sprintf("The key is set only if it is still at revision %s, so you overwrite nobody's change.", number(seen))
+	return dialog{Title: "Edit " + e.Key, Text: text, Fields: []field{value, kind, life}}, nil
+}
+
+// survivesEditing reports whether a text area gives a value back as it is.
+func survivesEditing(value []byte) bool {
+	return len(value) <= maxEditedBytes && utf8.Valid(value) &&
+		!bytes.ContainsFunc(value, func(r rune) bool { return !unicode.IsPrint(r) && r != '\n' && r != '\t' })
+}
+
+// revisionSeen returns the revision that the reader saw. Without it, a change could overwrite another change.
+func revisionSeen(a url.Values) (event.Position, error) {
+	if _, err := required(a, "revision"); err != nil {
+		return 0, err
+	}
+	n, err := numberOf(a, "revision")
+	return event.Position(n), err
+}
+
+func putCommand(a url.Values) string {
+	c := shell.Edri("kv put", cmp.Or(a.Get("key"), "KEY"))
+	if value := a.Get("value"); len(value) > 200 || strings.ContainsAny(value, "\n\x00") {
+		c = c.Flag("file", "FILE")
+	} else {
+		c = c.Args(value)
+	}
+	return withFlags(c, a, "bucket", "revision", "content-type", "ttl").String()
+}
+
+func putKey(v *visit, a url.Values) (outcome, error) {
+	seen, err := revisionSeen(a)
+	if err != nil {
+		return outcome{}, err
+	}
+	value, o := []byte(a.Get("value")), client.PutOptions{ContentType: strings.TrimSpace(a.Get("content-type"))}
+	if o.ContentType != "" {
+		if err := event.CheckData(o.ContentType, value); err != nil {
+			return outcome{}, err
+		}
+	}
+	if text := strings.TrimSpace(a.Get("ttl")); text != "" {
+		if o.TTL, err = event.ParseDuration(text); err != nil || o.TTL < 0 {
+			return outcome{}, event.Errorf(event.CodeInvalid, "time to live %q: must be 0 or a duration such as 30m or 7d", text)
+		}
+		o.TTL = cmp.Or(o.TTL, client.NoTTL)
+	}
+	revision, err := v.client.Bucket(a.Get("bucket")).CompareAndSet(v.ctx, a.Get("key"), seen, value, o)
+	return outcome{Text: fmt.Sprintf("%s is at revision %s.", a.Get("key"), number(revision)), Go: link("key", "bucket", a.Get("bucket"), "key", a.Get("key"))}, err
+}

@@ -1,0 +1,196 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"html/template"
+	"iter"
+	"net/http"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server/explain"
+)
+
+// pageSize is the number of rows in one page of a list.
+const pageSize = 50
+
+// page is what one path shows.
+type page struct {
+	Path     string // after Base
+	Template string // the file in templates/, without ".html"
+	Section  string // the path of the navigation's entry that the page belongs to
+	// Load returns the template's Data. An error becomes its picture.
+	Load func(*visit) (any, error)
+}
+
+// download writes a file. It sets the content type, and may take any time.
+type download func(v *visit, w http.ResponseWriter) error
+
+// The tables are filled in init, and only read afterwards.
+var (
+	pages     = map[string]page{}
+	downloads = map[string]download{}
+)
+
+func addPage(p page) { pages[p.Path] = p }
+
+// addDownload serves a file at "download/NAME".
+func addDownload(name string, d download) { downloads[name] = d }
+
+// redirect is the error by which Load sends the browser to another address.
+type redirect string
+
+func (r redirect) Error() string { return "see " + string(r) }
+
+// layout is the data of the template around every page.
+type layout struct {
+	Title      string
+	Main       template.HTML
+	Static     string // begins the addresses of the static files
+	Still      bool
+	Unfinished bool
+	Shell      bool   // the page has no content yet, and its script must ask for it
+	Trouble    string // why the page cannot be shown now, though it may be in a moment
+	Bare       bool   // no navigation
+	Menu       []entry
+	NoLeader   bool // pages show what their node knew last
+	User       string
+	Session    bool // the user can log out
+	Login      bool // the user can log in
+}
+
+func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
+	if lacksTicket(r) {
+		h.serveShell(w, r)
+		return
+	}
+	v, end := h.newVisit(r, readTimeout)
+	defer end()
+	p, found := pages[r.PathValue("page")]
+	main, err := "", v.identify()
+	if event.CodeOf(err) == event.CodeUnauthenticated && (h.cfg.Connect != nil || errors.Is(err, errNotInvited)) {
+		h.writeLoginPage(w, r, http.StatusUnauthorized, h.cfg.Connect != nil && cookieOf(r) != nil)
+		return
+	}
+	if err == nil && !found {
+		err = event.Errorf(event.CodeNotFound, "the console has no page %q", r.URL.Path)
+	}
+	if err == nil {
+		v.Data, err = p.Load(v)
+	}
+	if to := redirect(""); errors.As(err, &to) {
+		w.Header().Set("Location", browserAddress(r, string(to)))
+		w.WriteHeader(http.StatusSeeOther)
+		return
+	}
+	if err == nil {
+		main, err = execute(p.Template+".html", v)
+	}
+	l, status := v.layout(p.Section), http.StatusOK
+	if err != nil {
+		trouble := v.problem(err)
+		l.Title, l.Still, status = trouble.Title, false, trouble.status
+		if status == http.StatusServiceUnavailable {
+			l.Trouble = trouble.Title
+		}
+		main = h.render("problem-page", trouble)
+	}
+	l.Main = template.HTML(main)
+	h.writeLayout(w, r, status, l)
+}
+
+func (v *visit) layout(section string) layout {
+	l := layout{Title: cmp.Or(v.Title, sectionName(section)), Still: v.Still, Unfinished: v.Unfinished, Menu: v.menu(section)}
+	if v.user != nil {
+		l.User = explain.NamedPrincipal(v.user.Principal, v.user.Person.Name)
+	}
+	if v.knownHealth != nil {
+		status, answered := explain.Members(v.knownHealth.Nodes)
+		l.NoLeader = answered && status.LeaderID == ""
+	}
+	if v.handler.cfg.Connect != nil {
+		l.Session, l.Login = v.token != "", v.token == "" && v.user != nil && !v.user.Everything
+	}
+	return l
+}
+
+// serveShell answers with a page without data.
+func (h *Handler) serveShell(w http.ResponseWriter, r *http.Request) {
+	h.writeLayout(w, r, http.StatusOK, layout{Title: "Console", Shell: true, Bare: true})
+}
+
+func (h *Handler) serveLoginPage(w http.ResponseWriter, r *http.Request) {
+	h.writeLoginPage(w, r, http.StatusOK, false)
+}
+
+func (h *Handler) writeLoginPage(w http.ResponseWriter, r *http.Request, status int, ended bool) {
+	main := h.render("login.html", struct{ Possible, OpenID, Ended bool }{h.cfg.Connect != nil, h.cfg.Issuer != nil, ended})
+	h.writeLayout(w, r, status, layout{Title: "Log in", Main: template.HTML(main), Bare: true, Still: true})
+}
+
+func (h *Handler) writeLayout(w http.ResponseWriter, r *http.Request, status int, l layout) {
+	l.Static = relativeBase(r) + "static/" + static().version
+	writeHTML(w, r, status, markHidden(h.render("_layout.html", l)))
+}
+
+// render is execute for the frame's own templates, whose failure nothing could show.
+func (h *Handler) render(name string, data any) string {
+	html, err := execute(name, data)
+	if err != nil {
+		h.cfg.Logger.Error("the console cannot render a template", "error", err)
+		return template.HTMLEscapeString(err.Error())
+	}
+	return html
+}
+
+// begun tells whether a download has written anything.
+type begun struct {
+	http.ResponseWriter
+	written bool
+}
+
+func (b *begun) Write(p []byte) (int, error) {
+	b.written = true
+	return b.ResponseWriter.Write(p)
+}
+
+func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
+	if lacksTicket(r) {
+		h.writeProblem(w, r, event.Errorf(event.CodeUnauthenticated, "start a download from its page"))
+		return
+	}
+	v, end := h.newVisit(r, 0)
+	defer end()
+	write, found := downloads[r.PathValue("name")]
+	err := v.identify()
+	if err == nil && !found {
+		err = event.Errorf(event.CodeNotFound, "the console has no download %q", r.PathValue("name"))
+	}
+	out := &begun{ResponseWriter: w}
+	if err == nil {
+		w.Header().Set("Content-Disposition", "attachment")
+		w.Header().Set("Content-Type", "application/octet-stream")
+		err = write(v, out)
+	}
+	switch {
+	case err != nil && out.written:
+		panic(http.ErrAbortHandler) // breaks the connection, so that half a file does not pass for a whole one
+	case err != nil:
+		w.Header().Del("Content-Disposition")
+		h.writeProblem(w, r, err)
+	}
+}
+
+// take returns the first n elements of a sequence, and whether more follow.
+func take[T any](seq iter.Seq2[T, error], n int) (list []T, more bool, err error) {
+	for element, err := range seq {
+		if err != nil {
+			return list, false, err
+		}
+		if len(list) == n {
+			return list, true, nil
+		}
+		list = append(list, element)
+	}
+	return list, false, nil
+}
