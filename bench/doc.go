@@ -3,7 +3,7 @@
 //
 // A rate alone says little about a store that syncs to disk before it answers,
 // because the disk decides most of it. Append therefore measures in the same run,
-// round by round beside the cluster, the disk's own limit (see limit.go): three files on
+// round by round beside the cluster, the disk's own limit (see disk_limit.go): three files on
 // the file system of the data directories, each batch of pending records written to all
 // three and synced in parallel, answered when all three are. Only the ratio between the
 // two can be compared between machines.

@@ -150,6 +150,6 @@
 //	sending       the frame limit and the timer of streams
 //
 // The folder has over 40 files, because Go requires all methods of Client to be declared here. Two streams are here
-// too: commits (lane*.go) and batched reads of keys (keys_batch.go). They decode straight into [Result] and [KeyEntry].
+// too: commits (commit_lane*.go) and batched reads of keys (keys_batch.go). They decode straight into [Result] and [KeyEntry].
 // In another package, each call would need a further copy or an indirect call.
 package client

@@ -17,7 +17,7 @@
 //	                              ▼
 //	                            ended
 //
-// A change does not lose the times that had come before it, see earlier.go: jitter may delay
+// A change does not lose the times that had come before it, see earlier_specs.go: jitter may delay
 // them, or no node led. Apply keeps the spec by which they fire, and the leader tells them.
 //
 // Invariants after every operation:
@@ -91,13 +91,13 @@
 //	                                          loop tries again
 //	no leader for less than 10 s              all fires are made, late
 //	no leader for longer                      the catch-up policy decides
-//	a restore                                 missed times count toward a limit (restored.go)
+//	a restore                                 missed times count toward a limit (after_restore.go)
 //	a zone has other rules                    the leader works out the next times anew
 //	during a backfill                         it goes on from its cursor
 //
 // # Expressions
 //
-// See expr.go, wall.go and package crontab. robfig/cron panics on some texts, tries every second of five
+// See expr.go, wall_clock.go and package crontab. robfig/cron panics on some texts, tries every second of five
 // years on others, and misses or doubles fires where a zone's offset changes. It is
 // asked about a calendar without zones only, and the answer is mapped here.
 package cron

@@ -26,7 +26,7 @@ func (j *Journal) Ahead() bool {
 }
 
 // Recover brings a prepared journal to its mark, and creates its directory if that is missing.
-// Records above the mark, left by a crash, are cut off in a synced transaction (cut.go). Segments
+// Records above the mark, left by a crash, are cut off in a synced transaction (truncate.go). Segments
 // that begin above the mark are deleted, and so are those that end below Mark.First. Then the
 // journal and the state agree, and the log is replayed onto both. After an error, call Close.
 func (j *Journal) Recover() error {

@@ -45,7 +45,7 @@
 //	                                          └─ watch: hello, heartbeat, end
 //
 // Deliveries have no queue. A delivery waits on its own goroutine until a process has room. A
-// delivery that failed before may wait for an idle process (place.go). Consume takes only as many
+// delivery that failed before may wait for an idle process (crash_isolation.go). Consume takes only as many
 // deliveries as there is room for. At most one line of a worker's output, up to 8 MiB, is buffered.
 //
 // A tunnel of a process has three goroutines, and a queue that its window bounds (instance_tunnel.go).

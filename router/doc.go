@@ -73,7 +73,8 @@
 //     tell a repeated settlement which commit was first. An event without a row is done. `trimmed` begins just
 //     above the generation's first cursor, so a redriven dead letter below it leaves no row when it is done.
 //   - A pin is a row that keeps retention from deleting events. A subscription's pin is at or below every pending
-//     event that still exists. Dead letters and requests pin their own events until they are released (internal/deliveries/release.go).
+//     event that still exists. Dead letters and requests pin their own events until they are released
+//     (internal/deliveries/retention_release.go).
 //   - If there are too many dead letters whose events are gone, the oldest are deleted (internal/deliveries/dead_letter_limit.go).
 //   - A retention rule may delete events beyond a pin, up to the first event that the pin's owner needs (retention_needs.go).
 //     The commit that deletes a needed event announces the loss, and records it (internal/deliveries/losses.go).
@@ -96,7 +97,7 @@
 //
 // Another state machine may take a delivery over, as a tunnel does. The event then counts as done. If the delivery is
 // handed back, the event is pending again and keeps its failed attempts. Its ordering key no longer applies
-// (internal/deliveries/takeover.go).
+// (internal/deliveries/hand_back.go).
 //
 // A fetch is a temporary member that receives one batch of deliveries (lead_fetch.go). The events stay reserved after
 // that member has left. Any caller that has their delivery tokens can extend the reservation.

@@ -63,7 +63,7 @@
 // the skeleton of the file is checked (CheckBolt). So damage is ErrCorrupt, and
 // neither a wrong value nor a wrong "there is none".
 //
-// A flush checks every page that bbolt is about to write anew (rewrite.go, merge.go), so that it
+// A flush checks every page that bbolt is about to write anew (check_rewritten_pages.go, check_merged_pages.go), so that it
 // does not make damage look sound. BoltPages gives the same cursors to the journal.
 //
 // One kind of damage remains: a write that the disk reported and never made leaves a

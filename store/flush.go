@@ -154,7 +154,7 @@ func (db *DB) commit(rows layer) (*fileView, error) {
 }
 
 // fill puts the rows into the transaction, in order. It first checks each page that bbolt will
-// write anew (rewrite.go).
+// write anew (check_rewritten_pages.go).
 func (db *DB) fill(tx *bbolt.Tx, rows layer) error {
 	file := db.current.file // only Flush replaces the file: no lock needed
 	if err := file.checkDirectory(); err != nil {

@@ -19,7 +19,7 @@
 //   - the list of segments is a small file that is replaced atomically and has a CRC (meta.go), because an outdated
 //     list makes raft-wal delete the newest segment;
 //   - the stable store keeps one row with a CRC and the number of the transaction
-//     that wrote it, and both meta pages must be valid (stable.go).
+//     that wrote it, and both meta pages must be valid (term_and_vote.go).
 //
 // # What raft-wal v0.4.0 gets wrong, and where it is corrected
 //
@@ -48,7 +48,7 @@
 // A new segment is filled with zeros, and synced with its directory before the first append. The zeros are really
 // written, because overwriting needs no commit of the file system's journal, which halves the time of a sync. Only
 // zeros follow the last batch. That makes a torn write recognisable: the missing bytes are still zero. The next
-// segment's zeros are written in small pieces while the tail (the last segment) fills (spare.go).
+// segment's zeros are written in small pieces while the tail (the last segment) fills (next_file.go).
 //
 // Large batches use the disk's full bandwidth, and zeros would double the bytes written. So after large batches, the
 // next segment is only allocated. If small batches follow, zeros are written just ahead of them (zero_ahead.go).

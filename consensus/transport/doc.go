@@ -8,14 +8,14 @@
 //	hello        "edri" 1 'h' 0 0         a line of JSON each way
 //	forward      "edri" 1 'f' 0 0         frames, see frame.go
 //	segment      "edri" 1 's' 0 0         one sealed segment, see segments.go
-//	image        "edri" 1 'i' 0 0         state and journal come back, see image.go
+//	image        "edri" 1 'i' 0 0         state and journal come back, see state_copy.go
 //	api          "edri" 1 'a' 0 0         HTTP: calls that a node passes on to the leader
 //
 // The server id of the intended receiver follows the first 8 bytes (preamble.go). Raft uses a node's server id as
 // its address. The real network address is looked up for each call (resolve.go).
 //
 // A connection that starts with other bytes is closed before any decoder reads from it. If Config.Security is set,
-// a TLS handshake comes first. Each side presents a certificate that names the node in its server id (secure.go).
+// a TLS handshake comes first. Each side presents a certificate that names the node in its server id (tls.go).
 //
 // # Faults of raft 1.7.3, and where they are corrected
 //
@@ -30,17 +30,17 @@
 //   - A snapshot's timeout depends only on its size. Raft may wait hours for a dead peer, but give up on a peer
 //     that is still fetching segments. conn.go waits as long as the peer answers heartbeats.
 //   - A follower commits entries of its own log that the call did not compare with the
-//     leader's: compared.go bounds the commit index.
+//     leader's: commit_index_limit.go bounds the commit index.
 //   - A follower cannot tell how far it lags behind the leader: backlog.go records the leader's commit index.
 //   - If a follower has copied its state outside Raft, the leader steps back through its whole log, one entry per
-//     call. base.go prevents that.
+//     call. snapshot_base.go prevents that.
 //   - A voter refuses a candidate whose promotion to voter it has not seen yet, although no other candidate may be
 //     able to win. voter.go lets Raft consider the candidate.
 //   - Raft compares addresses to recognize a repeated vote request or the known leader. A node that took over
 //     another node's address could get that node's vote. This package uses server ids as addresses (Config.ID).
 //   - An AppendEntries call does not name its intended receiver. preamble.go names the receiver of each connection.
 //   - VerifyLeader counts answers to heartbeats that were sent before it was
-//     asked: rounds.go numbers the calls.
+//     asked: leadership_checks.go numbers the calls.
 //   - A leader syncs entries before it sends them, instead of doing both in parallel. So raftlog.Log.Write returns
 //     before the sync, and durable.go delays the messages that must wait for the sync.
 //   - A deposed leader may send its successor's entries in its own old term: raft.go drops such calls.
@@ -55,10 +55,10 @@
 //
 // # An idle leader
 //
-// raft 1.7.3 calls each follower hundreds of times per second, even if nothing has changed. idle.go delays calls that
-// carry no new information, and beats.go delays heartbeats until they are needed.
+// raft 1.7.3 calls each follower hundreds of times per second, even if nothing has changed. idle_appends.go delays calls that
+// carry no new information, and heartbeat_delay.go delays heartbeats until they are needed.
 //
-// If a client waits on a follower, notice.go reports a commit to the follower sooner than Raft would. It does so for
+// If a client waits on a follower, commit_notice.go reports a commit to the follower sooner than Raft would. It does so for
 // forwarded commits and reads, and also for readers that wait for new events.
 //
 // During a steady stream of writes, the leader sends no extra message for such readers, because the next entries soon

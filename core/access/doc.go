@@ -11,7 +11,7 @@
 // When a proposal returns without an error, its node obeys the change; the other nodes do a moment later. A node that
 // starts obeys all changes that it had written to its disk, and learns of later ones with its
 // first entries. One that fetches a damaged state anew knows nothing until it has that. So the API
-// has a node catch up before it relies on the memory; see server/api/internal/auth/catch_up.go.
+// has a node catch up before it relies on the memory; see server/api/internal/auth/stale_rights.go.
 //
 // # Rows
 //

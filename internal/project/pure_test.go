@@ -46,7 +46,7 @@ var harmless = map[string]string{
 	"(*log.Journal).SealSome":                    "writes what apply has decided",
 	"(*store.DB).Flush":                          "writes what apply has decided",
 	"cron/plan.go zones.Load":                    "checks, views and the leader work out times; apply gets them in operations",
-	"schema/check/library.go runtime.GOMAXPROCS": "the size of a pool of compiled schemas",
+	"schema/check/jsonschema_library.go runtime.GOMAXPROCS": "the size of a pool of compiled schemas",
 	"router.Router":                              "only its methods outside the leader's files pass",
 }
 

@@ -6,7 +6,7 @@
 //
 // The leader of the dialling side runs one copier for each direction (copy.go). A copier knows only a source and a
 // destination. One of them is this node (journal.go, receiver.go), and the other is the same code in the other cluster,
-// called over HTTP (line.go, remote.go, serve.go).
+// called over HTTP (http_transport.go, remote.go, serve.go).
 //
 //	send     journal ─▶ copier ─▶ Push ═══▶ receiver ─▶ commit
 //	receive  commit ◀─ receiver ◀─ copier ◀═══ Pull ◀─ journal
@@ -18,7 +18,7 @@
 // # Connecting
 //
 // The dialling side first asks which cluster is at the link's address, and compares the answer with its stored link
-// (dialed.go). If the link is new or was resumed, both sides commit the handshake (links.Join), the accepting side
+// (outgoing_link.go). If the link is new or was resumed, both sides commit the handshake (links.Join), the accepting side
 // first. Then the copiers run. Every 5 s, the sides exchange their cursors and status in a message called a greeting.
 //
 // # Slow networks
@@ -45,7 +45,7 @@
 // A member may die at any step. The next member for the same cluster repeats the steps, and the idempotency key keeps
 // the request from running twice. Package router keeps the claims and keys, and chooses the members.
 //
-// The leader of each side deletes the subscriptions that no link serves any more (unused.go).
+// The leader of each side deletes the subscriptions that no link serves any more (unused_subscriptions.go).
 //
 // # Demand
 //

@@ -67,7 +67,7 @@ type Link struct {
 	// detect that the other journal was rolled back.
 	Stamp int64
 	// Marks is the number of routes by which events have arrived over the link. For each route, the link stores one
-	// position to detect duplicates; see marks.go.
+	// position to detect duplicates; see duplicates.go.
 	Marks uint64
 	// Purged is the position of the newest purged event among the events that the link may send.
 	Purged event.Position

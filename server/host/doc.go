@@ -18,10 +18,10 @@
 //     that never happened. Only the SDK's bye or move makes a graceful stop.
 //  2. The SDK keeps an attempt until its result is committed or not needed. A key names one call of a
 //     function, and is never used again.
-//  3. All that the SDK makes the host keep is counted (budget.go). A line is checked before it is decoded.
+//  3. All that the SDK makes the host keep is counted (memory_budget.go). A line is checked before it is decoded.
 //  4. The host has no rights: it calls the cluster that Serve is given.
 //  5. Silence is counted in ticks, so a host that was frozen blames no worker.
-//  6. A bad value fails only the run, attempt or delivery that its line names (refuse.go).
+//  6. A bad value fails only the run, attempt or delivery that its line names (bad_lines.go).
 //  7. Before a planned stop, FinishStarts lets each recorded at-most-once step reach its SDK. A step without a
 //     slot is recorded as not begun instead, and the next host runs it.
 //

@@ -3,12 +3,12 @@
 // state that names the segment's object in the archive.
 //
 // Every node runs an Archiver. On the leader it runs a Term, which lists the archive and then works on three
-// goroutines. One uploads entries (entries.go). The second uploads segments and bases in turn (segments.go, bases.go),
-// so no segment is uploaded while a base is taken. The third checks and deletes objects (keeping.go).
+// goroutines. One uploads entries (entries.go). The second uploads segments and bases in turn (segments.go, base_backups.go),
+// so no segment is uploaded while a base is taken. The third checks and deletes objects (verify_and_delete.go).
 //
 // The leader sends its Progress in the status message that nodes exchange every second. From that message, the other
 // nodes learn which entries they may delete. They also learn the name of an object, which they read to check that they
-// use the same archive (probe.go). A node that knows no leader uploads its own last entries (alone.go).
+// use the same archive (probe.go). A node that knows no leader uploads its own last entries (without_leader.go).
 //
 // # Invariants
 //

@@ -2,7 +2,7 @@
 //
 // # Pulses
 //
-// Every second, each node asks each other member for its pulse, a report of its clock and health (pulse.go). The
+// Every second, each node asks each other member for its pulse, a report of its clock and health (node_report.go). The
 // node computes the following results from the pulses, and other code only loads them:
 //
 //   - The cluster's time, with which the leader stamps entries, is the median of
@@ -15,7 +15,7 @@
 //   - The cluster's feature level rises when every member's binary supports a higher level, and no member holds it
 //     (feature.go).
 //   - The hashes of the state at every 10,000th entry (core/statehash.go) are compared:
-//     a node that differs from a majority stops (agreement.go).
+//     a node that differs from a majority stops (state_hashes.go).
 //   - The leader raises an alarm if a member answers heartbeats but its log makes no progress for 10 s. Raft sends
 //     entries separately from heartbeats, and does not report stuck replication (replication.go).
 //   - The node logs when a member goes away and returns. A member that stops gracefully announces that in a last pulse,

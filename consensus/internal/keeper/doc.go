@@ -4,11 +4,11 @@
 //
 //	each minute  stop writing if another cluster writes to the archive (owner.go)
 //	each hour    list new objects (survey.go); report lost objects and upload them again (repair.go)
-//	each day     a round: list all objects, read the new ones (check.go) and some old ones (budget.go),
+//	each day     a round: list all objects, read the new ones (check.go) and some old ones (verify_budget.go),
 //	             then delete expired objects (delete.go)
 //
 // A new leader does the first two duties immediately. The round's progress and all findings are saved in the replicated
-// state (note.go), so a round finishes even if the leader changes often.
+// state (saved_progress.go), so a round finishes even if the leader changes often.
 //
 // # The rule for deleting
 //
@@ -19,7 +19,7 @@
 // The same rule applies to an epoch that the cluster has taken over. Such an epoch is deleted completely once both its
 // end and a base of the cluster's own epoch are older than the retention period.
 //
-// A shorter retention period takes effect after a day (keep.go).
+// A shorter retention period takes effect after a day (retention_period.go).
 //
 // # Invariants
 //
@@ -28,5 +28,5 @@
 //  3. Bases are deleted first. So a crash leaves no base without its segments or entries.
 //  4. A forward jump of the clock does not make objects expire sooner.
 //  5. With a bucket, memory grows with the number of bases and segments, but not with the number of entry files.
-//  6. A base is deleted only in a round that has read the oldest kept base and found it intact (proof.go).
+//  6. A base is deleted only in a round that has read the oldest kept base and found it intact (verify_before_delete.go).
 package keeper

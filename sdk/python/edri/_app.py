@@ -21,8 +21,8 @@ from ._internal.deliveries.middleware import Middleware
 from ._internal.deliveries.runners import run_until_stopped
 from ._internal.handlers.definitions import Handlers
 from ._internal.handlers.members import Members, await_members
+from ._internal.host.app_parts import Part
 from ._internal.host.link import start_thread
-from ._internal.host.parts import Part
 from ._internal.steps.attempts import Attempts
 from ._internal.steps.output_writer import OutputSender
 from ._internal.values.duration import Seconds, in_seconds

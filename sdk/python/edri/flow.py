@@ -29,7 +29,6 @@ from ._internal.workflows.copy import ContinueAsNew, Copy
 from ._internal.workflows.declared_errors import Origin
 from ._internal.workflows.definitions import RetryPolicy, Step, Workflow, encode_retry, milliseconds, present
 from ._internal.workflows.event_wait import EventWait
-from ._internal.workflows.function import Function, decode
 from ._internal.workflows.futures import Future, Operation, Sending, Task
 from ._internal.workflows.loop import running_loop
 from ._internal.workflows.mistakes import check_wait, check_work
@@ -37,6 +36,7 @@ from ._internal.workflows.replay_checks import condition_holds
 from ._internal.workflows.sent_values import sent as _sent
 from ._internal.workflows.signals import receive_batch, take_signal
 from ._internal.workflows.unfinished import OWED, compensation_name, mark_losers
+from ._internal.workflows.user_function import Function, decode
 from ._internal.workflows.waits import Watch, begin_race
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
 

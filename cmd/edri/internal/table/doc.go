@@ -2,7 +2,7 @@
 //
 // A column's type depends on all of its cells, so the file is read twice. Scan finds the separator and the header
 // (layout.go, csv.go, header.go), and counts each column's cells by their types (column.go). Table.Decide gives each
-// column its type (decide.go), with regard to the stored events (stored.go). Table.Rows then makes the events (rows.go).
+// column its type (column_types.go), with regard to the stored events (compare_stored.go). Table.Rows then makes the events (rows.go).
 // Scan and Rows hold one row at a time.
 //
 // A JSON record (json.go) is a row whose cells are the values that the options name. The record itself is the
@@ -14,6 +14,6 @@
 // All work is linear in the size of the text: none is done for each column of the header in each row, unless
 // checkSize has bounded it.
 //
-// Digests and Row.Key identify the rows of earlier imports, so their bytes never change. Marks (marks.go) find
-// a row among the stored events if these hashes differ, and Copies (copies.go) finds a file in which every row differs.
+// Digests and Row.Key identify the rows of earlier imports, so their bytes never change. Marks (row_hashes.go) find
+// a row among the stored events if these hashes differ, and Copies (corrected_copies.go) finds a file in which every row differs.
 package table

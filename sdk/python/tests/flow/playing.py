@@ -6,7 +6,7 @@ from queue import SimpleQueue
 from unittest.mock import patch
 
 import edri
-from edri._internal.host.parts import Outbox, Wire
+from edri._internal.host.app_parts import Outbox, Wire
 from edri._internal.workflows.copies import Copies
 from edri.testing import Cluster
 

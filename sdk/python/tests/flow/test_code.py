@@ -20,7 +20,7 @@ from time import monotonic as renamed
 
 import edri
 from edri import flow
-from edri._internal.host.parts import decode_line
+from edri._internal.host.app_parts import decode_line
 from playing import NOW, Player, brief
 
 logging.getLogger("edri").addHandler(logging.NullHandler())

@@ -6,7 +6,7 @@ import unittest
 from types import SimpleNamespace
 from unittest import mock
 
-from edri._internal.host.parts import Outbox
+from edri._internal.host.app_parts import Outbox
 from edri._internal.host.websocket import WebSocket
 
 

@@ -8,7 +8,7 @@ import { setImmediate } from "node:timers";
 import { Copy, type Program } from "./copy.js";
 import { enter, leave } from "../runtime/guards.js";
 import type { Link } from "../host/link.js";
-import { programOf } from "./program.js";
+import { programOf } from "./workflow-function.js";
 import type { Message } from "../wire.js";
 import type { Workflow } from "./definitions.js";
 

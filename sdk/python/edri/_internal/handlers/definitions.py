@@ -18,7 +18,7 @@ from ..values.duration import Seconds, in_seconds
 from ..values.from_plain import converter, from_plain
 from ..values.type_hints import UNIONS, hints, signature, split
 from ..warnings.scope import PROCESS, Scope, Within, current_scope
-from ..workflows.methods import refuse_unbound_method
+from ..workflows.decorated_methods import refuse_unbound_method
 from ..workflows.run_events import RunEvent
 
 if TYPE_CHECKING:

@@ -30,8 +30,8 @@ from ..deliveries.effects import Delivery, Reject, encode_failure, log_failure
 from ..deliveries.middleware import Middleware, await_within
 from ..deliveries.processes import InProcesses
 from ..deliveries.runners import Code, Runner, runner_for
+from ..host.app_parts import MAX_LINE_BYTES, Outbox, Part, Wire, encode_line
 from ..host.effects import worker_effects
-from ..host.parts import MAX_LINE_BYTES, Outbox, Part, Wire, encode_line
 from ..operations.event_types import type_of
 from ..tunnels.handler_end import HandlerTunnel
 from ..warnings.scope import PROCESS, Scope, Within

@@ -21,8 +21,8 @@ from ..connection.io import Blocking
 from ..connection.node_monitor import watching
 from ..warnings.scope import Scope, Within
 from ..warnings.warn import warn
+from .app_parts import Outbox, Part, Wire, decode_line
 from .kept_inputs import Inputs
-from .parts import Outbox, Part, Wire, decode_line
 from .websocket import Refused, WebSocket
 
 _PING_SECONDS = 1

@@ -23,8 +23,8 @@ from ..checks.options import checked
 from ..connection import traces
 from ..deliveries.effects import Reject, Retry, has_effects, retry_delay
 from ..deliveries.middleware import Middleware, Work, await_within, call_within
+from ..host.app_parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ..host.effects import worker_effects
-from ..host.parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ..operations.failures import describe, encode_failure, is_temporary
 from ..runtime.user_lines import stack_of_error
 from ..values.corrections_stored import with_rules
@@ -35,7 +35,7 @@ from ..values.refusals import Unsendable, refusal_in, refusing
 from ..warnings.scope import Scope, Within, set_scope
 from ..workflows.declared_errors import Classes, as_failure
 from ..workflows.definitions import Step
-from ..workflows.function import Function
+from ..workflows.user_function import Function
 from .output_writer import OutputSender, OutputWriter
 from .threads import StepThreads
 

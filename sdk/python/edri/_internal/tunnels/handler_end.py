@@ -12,8 +12,8 @@ from ..._ops import Append, CheckStream, Delete, Put
 from ..._values import Message
 from ..checks.options import checked
 from ..deliveries.effects import Delivery, Reject
+from ..host.app_parts import MAX_LINE_BYTES, Outbox, encode_line
 from ..host.effects import worker_effects
-from ..host.parts import MAX_LINE_BYTES, Outbox, encode_line
 from ..values.encode import from_json
 from .end import End, decode_file, encode_message
 

@@ -7,7 +7,7 @@ from functools import lru_cache
 from importlib import import_module
 from typing import Any, TypeVar
 
-from ..runtime.outside import outside_workflow
+from ..runtime.outside_workflow import outside_workflow
 from .exact_json import from_json
 from .from_plain import from_plain
 from .refusals import refuse

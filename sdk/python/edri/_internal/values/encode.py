@@ -13,7 +13,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from ..runtime.outside import outside_workflow
+from ..runtime.outside_workflow import outside_workflow
 from .constraints import check_sent
 from .corrections_stored import corrects, has_earlier_rules, replays_refusals, with_rules
 from .encode_fast import SCALARS, write_simple

@@ -17,7 +17,7 @@ from typing import Any, Literal
 from uuid import UUID
 
 from ..runtime.interpreter_bytecode import generated_parameters
-from ..runtime.outside import outside_workflow
+from ..runtime.outside_workflow import outside_workflow
 from .round_trip import find_uncompared
 from .time_zones import find_lost_zone, has_zone
 from .to_plain import dump_model, is_model, to_plain

@@ -7,7 +7,7 @@ from functools import lru_cache
 from typing import Any
 
 from ..runtime.interpreter_bytecode import mentions
-from ..runtime.outside import outside_workflow
+from ..runtime.outside_workflow import outside_workflow
 from ..warnings.scope import current_scope
 from ..warnings.warn import warn
 from ..warnings.warning_codes import Code

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
-from ..runtime.outside import outside_workflow
+from ..runtime.outside_workflow import outside_workflow
 from .corrections_stored import corrects, has_earlier_rules, replays_refusals
 from .pydantic_unset import with_all_fields
 from .refusals import Ambiguous, Mismatch

@@ -6,7 +6,7 @@ import logging
 from collections.abc import Hashable
 
 from ..runtime.interpreter import frame_at
-from ..runtime.outside import outside_workflow
+from ..runtime.outside_workflow import outside_workflow
 from ..runtime.user_lines import place_of_frame, with_place
 from .scope import current_scope
 from .warning_codes import Code

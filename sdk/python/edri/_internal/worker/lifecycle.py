@@ -12,8 +12,8 @@ from queue import Empty, SimpleQueue
 from ..._servers import Server
 from ..._transport import logger
 from ..._values import Message
+from ..host.app_parts import Part, Wire
 from ..host.link import Link, start_thread
-from ..host.parts import Part, Wire
 from ..warnings.scope import PROCESS, Scope
 
 _TICK_SECONDS = 0.25

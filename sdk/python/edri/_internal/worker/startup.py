@@ -10,7 +10,7 @@ from ..._servers import Server
 from ..._transport import Transport, Tries, logger
 from ..client.events import Base
 from ..connection.io import Blocking, finish
-from ..host.parts import Part
+from ..host.app_parts import Part
 from ..warnings.scope import Scope
 from ..workflows.definitions import Queue
 

@@ -8,7 +8,7 @@ from typing import Any, Literal
 from .cleanup import CHANGE, GRACE_MS
 from .futures import Operation, Task
 from .loop import Loop
-from .settle import stop_open_work
+from .settle_open_work import stop_open_work
 from .waits import Watch
 
 

@@ -13,8 +13,8 @@ from queue import SimpleQueue
 from typing import Any, TypeVar
 
 from ..._values import Message
+from ..host.app_parts import Outbox, Part, Wire
 from ..host.link import start_thread
-from ..host.parts import Outbox, Part, Wire
 from ..runtime.interpreter import first_iteration_hook, frame_of_thread
 from ..runtime.interpreter_check import check_interpreter
 from ..runtime.user_lines import is_in_debugger, place_of_frame, with_place

@@ -19,8 +19,8 @@ from ..._errors import Failure
 from ..._transport import logger
 from ..._values import Message
 from ..checks.options import checked
+from ..host.app_parts import Wire
 from ..host.kept_inputs import KeptInput
-from ..host.parts import Wire
 from ..operations.failures import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
 from ..runtime.interpreter import is_unfinished
 from ..runtime.interpreter_bytecode import place_of_function
@@ -32,14 +32,13 @@ from ..warnings.warn import warn_here
 from .branches import Branches
 from .cleanup import CHANGE
 from .definitions import Step, Workflow, present
-from .function import Function
 from .futures import Task
 from .generators import CLOSES
 from .guard import guard_thread, unguard_thread
 from .large_inputs import LARGE_INPUTS
 from .loop import Loop
 from .mistakes import check_raised
-from .settle import (
+from .settle_open_work import (
     await_compensation,
     await_open_work,
     cancel_late_work,
@@ -50,6 +49,7 @@ from .settle import (
 from .sync_code import call_on_thread
 from .turns import Command, Dropped
 from .unfinished import FAILED, OWED, Unfinished
+from .user_function import Function
 
 _MAX_LINE_BYTES = 2 * MAX_VALUE_BYTES
 _MAX_LINE_COMMANDS = 10_000

@@ -21,12 +21,12 @@ from ..values.encode_fast import write_scalar
 from ..values.pydantic_unset import keeping_unset
 from ..values.refusals import Unsendable, refuse
 from .declared_errors import Classes, Origin
-from .function import Function, decode
+from .decorated_methods import Receiver, is_unbound_method, refuse_unbound_method
 from .futures import Future, Operation
 from .large_inputs import SMALL_INPUT_CHARACTERS, InputOwner, input_field
 from .loop import Loop, running_loop
-from .methods import Receiver, is_unbound_method, refuse_unbound_method
 from .mistakes import check_work
+from .user_function import Function, decode
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec

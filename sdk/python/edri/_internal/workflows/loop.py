@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, cast
 from ..._values import Message
 from ..operations.failures import decode_failure
 from ..runtime.interpreter import asyncio_callers, calling_lines, frame_at, is_call_of, locals_of, module_of
-from ..runtime.outside import outside_workflow
+from ..runtime.outside_workflow import outside_workflow
 from ..runtime.user_lines import place_of_frame, with_place
 from .futures import Future, Task, TaskLoop
 from .generators import Generators

@@ -12,10 +12,10 @@ from ..values.constraints import check_constraints
 from ..values.duration import Seconds, in_seconds
 from ..values.from_plain import from_plain
 from .copy import Copy
-from .function import decode
 from .futures import Future
 from .loop import running_loop
 from .mistakes import check_wait
+from .user_function import decode
 from .waits import Watch
 
 T = TypeVar("T")

@@ -22,7 +22,7 @@ const (
 )
 
 // A lane is a queue of commits that many callers share. Its commits are numbered within one session, so that the
-// cluster recognizes a resent commit. The method run sends the commits, and lane_results.go removes the finished
+// cluster recognizes a resent commit. The method run sends the commits, and commit_lane_results.go removes the finished
 // commits.
 //
 // The queue is ordered by sequence number:

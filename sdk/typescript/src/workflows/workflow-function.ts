@@ -6,7 +6,7 @@ import { accept, type Copy, type Program } from "./copy.js";
 import { encodeFailure, failureOf } from "../operations/failures.js";
 import { isPlaying } from "../runtime/guards.js";
 import { checkNextInput } from "./schema-checks.js";
-import { awaitCompensation, awaitOpenWork, mustAwaitCompensation, refuseLateWork } from "./settle.js";
+import { awaitCompensation, awaitOpenWork, mustAwaitCompensation, refuseLateWork } from "./settle-open-work.js";
 import type { Message } from "../wire.js";
 import type { Workflow } from "./definitions.js";
 

@@ -36,7 +36,7 @@ func TestControlRaftCommitsWhatWasNotCompared(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := committedOf(t, trans, false); got != 2 {
-		t.Fatalf("entries up to %d are committed: raft compares now, and compared.go need not", got)
+		t.Fatalf("entries up to %d are committed: raft compares now, and commit_index_limit.go need not", got)
 	}
 }
 
