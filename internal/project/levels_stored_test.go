@@ -18,8 +18,8 @@ import (
 // storedLevelFiles are the other files that may use these names, each with the code of apply that needs them.
 var storedLevelFiles = map[string]string{
 	"core/access/ready_made_roles.go": "the levels of the ready-made roles, for setRole",
-	"core/event_ids.go":    "noteLastBeforeIDs, when an entry raises the level",
-	"core/holders.go":      "stopsRules, for firstBlockingPin",
+	"core/event_ids.go":               "noteLastBeforeIDs, when an entry raises the level",
+	"core/holders.go":                 "stopsRules, for firstBlockingPin",
 }
 
 func TestOnlyStoredDataHasTheLevelsUpToTheFloor(t *testing.T) {

@@ -38,16 +38,16 @@ var mixed = []string{
 // harmless are functions and variables that vary, each with the reason why apply decides the same.
 // A name after a file is harmless only there.
 var harmless = map[string]string{
-	"context.Canceled":                           "a constant error",
-	"context.DeadlineExceeded":                   "a constant error",
-	"log.Prepare":                                "runs before apply",
-	"store.openBolt":                             "waits for a file's lock",
-	"(*log.Journal).Flush":                       "writes what apply has decided",
-	"(*log.Journal).SealSome":                    "writes what apply has decided",
-	"(*store.DB).Flush":                          "writes what apply has decided",
-	"cron/plan.go zones.Load":                    "checks, views and the leader work out times; apply gets them in operations",
+	"context.Canceled":         "a constant error",
+	"context.DeadlineExceeded": "a constant error",
+	"log.Prepare":              "runs before apply",
+	"store.openBolt":           "waits for a file's lock",
+	"(*log.Journal).Flush":     "writes what apply has decided",
+	"(*log.Journal).SealSome":  "writes what apply has decided",
+	"(*store.DB).Flush":        "writes what apply has decided",
+	"cron/plan.go zones.Load":  "checks, views and the leader work out times; apply gets them in operations",
 	"schema/check/jsonschema_library.go runtime.GOMAXPROCS": "the size of a pool of compiled schemas",
-	"router.Router":                              "only its methods outside the leader's files pass",
+	"router.Router": "only its methods outside the leader's files pass",
 }
 
 // varying are the packages by which nodes could differ, with the names that do so; nil: all.
