@@ -2,12 +2,9 @@ package main
 
 import (
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 )
 
@@ -56,21 +53,6 @@ func writeAPIReference(tools, out string) error {
 	return nil
 }
 
-// notPublic has the names of directories without packages for users.
-var notPublic = []string{"bench", "bin", "cmd", "dist", "examples", "integration", "internal", "node_modules", "packaging", "sdk", "testdata"}
-
-// publicPackages returns the directories of the Go packages that users may import. Each has a doc.go.
-func publicPackages() (dirs []string, err error) {
-	err = fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil || name == ".":
-			return err
-		case entry.IsDir() && (slices.Contains(notPublic, entry.Name()) || strings.HasPrefix(entry.Name(), ".")):
-			return fs.SkipDir
-		case entry.Name() == "doc.go":
-			dirs = append(dirs, "./"+path.Dir(name))
-		}
-		return nil
-	})
-	return dirs, err
-}
+// goAPI has the directories of the Go packages that users may import.
+var goAPI = strings.Fields(`. api/edriv1 client client/clienttest decider event gateway managers managers/managerstest
+	schema schema/check server/servertest traces workflows workflows/workflowstest`)

@@ -7,19 +7,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
 
 func TestEveryPublicGoCallAndOptionIsExplained(t *testing.T) {
 	t.Parallel()
-	dirs, err := publicPackages()
-	if err != nil || !slices.Contains(dirs, "./client") {
-		t.Fatalf("found the packages %q: %v", dirs, err)
-	}
 	positions := token.NewFileSet()
-	for _, dir := range dirs {
+	for _, dir := range goAPI {
 		names, _ := filepath.Glob(filepath.Join(root, dir, "*.go")) // the pattern is valid
 		for _, name := range names {
 			if strings.HasSuffix(name, "_test.go") {
@@ -99,6 +94,22 @@ func TestTheGoReferenceShowsCallsAndOptions(t *testing.T) {
 	for page, want := range map[string]string{"index.html": `href="client.html"`, "client.html": `id="Client.Close"`, "workflows.html": "// the retry policy"} {
 		if !strings.Contains(pages[page], want) {
 			t.Errorf("%s lacks %s", page, want)
+		}
+	}
+}
+
+func TestTheGoReferenceShowsOnlyTheAPIWithItsAliasesResolved(t *testing.T) {
+	t.Parallel()
+	pages, err := goReference()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if pages["core.html"] != "" || strings.Contains(pages["index.html"], "consensus") {
+		t.Error("the reference shows packages of the node")
+	}
+	for _, want := range []string{"type File struct", "// Type is a media type", "const (\n\tMessageBytes"} {
+		if !strings.Contains(pages["schema.html"], want) {
+			t.Errorf("schema.html lacks %q", want)
 		}
 	}
 }

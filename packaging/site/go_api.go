@@ -12,6 +12,7 @@ import (
 	"html/template"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -22,15 +23,14 @@ var goTemplate string
 
 // goReference returns a page for each public package. It uses go/doc, as go doc and pkgsite do.
 func goReference() (files, error) {
-	dirs, err := publicPackages()
-	if err != nil {
-		return nil, err
-	}
 	positions := token.NewFileSet()
 	var packages []*doc.Package
-	for _, dir := range dirs {
+	for _, dir := range goAPI {
 		p, err := readPackage(positions, dir)
 		if err != nil {
+			return nil, err
+		}
+		if err := resolveAliases(positions, p); err != nil {
 			return nil, err
 		}
 		packages = append(packages, p)
@@ -89,7 +89,7 @@ func goLink(link *comment.DocLink) string {
 	switch {
 	case link.ImportPath == "":
 		return anchor
-	case strings.HasPrefix(link.ImportPath, module) && !strings.Contains(link.ImportPath, "/internal/"):
+	case slices.ContainsFunc(goAPI, func(dir string) bool { return path.Join(module, dir) == link.ImportPath }):
 		return goPage(link.ImportPath) + anchor
 	}
 	return ""
