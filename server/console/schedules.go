@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/zones"
 	"github.com/edri-io/edri/internal/format/crontab"
 	"github.com/edri-io/edri/server/explain"
 )
@@ -77,7 +78,7 @@ func intervalInWords(d time.Duration) string {
 
 // zoneOf returns the zone of a schedule, or UTC if only the nodes know it.
 func zoneOf(s client.Schedule) *time.Location {
-	zone, err := time.LoadLocation(s.Spec.Zone)
+	zone, err := zones.Load(s.Spec.Zone)
 	if err != nil {
 		return time.UTC
 	}

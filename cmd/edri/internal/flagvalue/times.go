@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/zones"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -144,7 +145,7 @@ func ParseAheadIn(flag, s string, now time.Time, zone string) (time.Time, error)
 }
 
 func loadZone(flag, s, zone string) (*time.Location, error) {
-	location, err := time.LoadLocation(zone)
+	location, err := zones.Load(zone)
 	if err != nil {
 		return nil, cli.Usagef("--%s %q: this machine does not know the time zone %q; give an offset, such as +01:00", flag, s, zone)
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/edri-io/edri/internal/base/redact"
 )
 
-// OnTerminal reports whether w is a terminal.
-func OnTerminal(w io.Writer) bool {
-	f, ok := w.(interface{ Fd() uintptr })
+// OnTerminal reports whether a reader or writer is a terminal.
+func OnTerminal(stream any) bool {
+	f, ok := stream.(interface{ Fd() uintptr })
 	return ok && isatty.IsTerminal(f.Fd())
 }
 

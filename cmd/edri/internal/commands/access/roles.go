@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -325,7 +324,7 @@ const anonymous = "anonymous"
 
 // confirmsAnonymous asks a person who sits at a terminal. A script has said what it means.
 func confirmsAnonymous(a *app.App) bool {
-	if keyboard, ok := a.Stdin.(*os.File); !ok || !output.OnTerminal(keyboard) {
+	if !output.OnTerminal(a.Stdin) {
 		return true
 	}
 	fmt.Fprintf(a.Stderr, "%s\nType %s to confirm: ", explain.AnonymousRole, anonymous)

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/base/zones"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -89,7 +90,7 @@ func writeNextTimes(ctx context.Context, a *app.App, c *client.Client, s client.
 
 // writeTimes writes times, for people also as the local time in the zone.
 func writeTimes(a *app.App, times []time.Time, zone string) error {
-	location, err := time.LoadLocation(zone)
+	location, err := zones.Load(zone)
 	if err != nil {
 		location = time.UTC // the server knows it, this machine does not
 	}

@@ -125,7 +125,7 @@ func openTunnel(ctx context.Context, a *app.App, e event.Event, f tunnelOpenFlag
 	failed, printed := make(chan error, 1), make(chan error, 1)
 	checked := make(chan struct{})
 	inputIsUsed := sync.OnceFunc(func() { close(checked) })
-	if f.options.Input != nil || !t.Existed() || isTerminal(a.Stdin) {
+	if f.options.Input != nil || !t.Existed() || output.OnTerminal(a.Stdin) {
 		inputIsUsed()
 	}
 	if f.options.Input == nil {
@@ -181,21 +181,11 @@ func restOfFile(in io.Reader) io.ReaderAt {
 	return io.NewSectionReader(file, at, max(0, info.Size()-at))
 }
 
-// isTerminal reports whether a person types the input. It is also true for /dev/null.
-func isTerminal(in io.Reader) bool {
-	file, ok := in.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := file.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
-}
-
 // sendInput sends the input and ends its direction. It calls onSent for each message that the tunnel takes. It returns
 // only errors of the input: the output tells how the tunnel ended.
 func sendInput(ctx context.Context, a *app.App, c *client.Client, t *callerTunnel, lines bool, onSent func()) error {
 	readEarlier := sync.OnceValues(func() (*earlierInput, error) {
-		if !t.Existed() || isTerminal(a.Stdin) {
+		if !t.Existed() || output.OnTerminal(a.Stdin) {
 			return &earlierInput{}, nil
 		}
 		return readEarlierInput(ctx, c, t, lines)
