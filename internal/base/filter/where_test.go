@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/jsonwalk"
 )
 
 var testNow = time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
@@ -162,4 +163,20 @@ func BenchmarkMatches(b *testing.B) {
 		cache.Reset()
 		w.Matches(h, "s", testNow.UnixNano(), &cache)
 	}
+}
+
+// BenchmarkFind shows why the package has a scanner of its own.
+func BenchmarkFind(b *testing.B) {
+	data := []byte(order)
+	b.Run("scanner", func(b *testing.B) {
+		path := Member("customer")
+		for b.Loop() {
+			path.Values(data)
+		}
+	})
+	b.Run("tokens of the standard library", func(b *testing.B) {
+		for b.Loop() {
+			jsonwalk.Depth(data)
+		}
+	})
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/jsonwalk"
 )
 
 // Ms is a number of milliseconds.
@@ -241,25 +243,9 @@ func (l *List[T]) UnmarshalJSON(array []byte) error {
 	return json.Unmarshal(array, (*[]T)(l))
 }
 
-// CheckItems refuses JSON that has more than MaxItems items at a depth, which counts from 1.
-func CheckItems(data []byte, at int) error {
-	commas, depth, inText := 0, 0, false
-	for i := 0; i < len(data) && len(data) > 2*MaxItems; i++ {
-		switch c := data[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			inText = !inText
-		case inText:
-		case c == '[' || c == '{':
-			depth++
-		case c == ']' || c == '}':
-			depth--
-		case c == ',' && depth == at:
-			commas++
-		}
-	}
-	if commas >= MaxItems {
+// CheckItems refuses JSON that has a list of more than MaxItems items at a depth, which counts from 1.
+func CheckItems(data []byte, depth int) error {
+	if len(data) > 2*MaxItems && jsonwalk.LongestList(data, depth) > MaxItems {
 		return fmt.Errorf("a list has more than %d items", MaxItems)
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/cmd/edri/internal/eventrow"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/base/jsonwalk"
 )
 
 // maxDepth is the deepest nesting of JSON that SQLite reads.
@@ -129,7 +130,7 @@ func (s *statement) blame(document string) {
 }
 
 func isTooDeep(data []byte) bool {
-	return filter.Depth(data) > maxDepth
+	return jsonwalk.Depth(data) > maxDepth
 }
 
 // nameEvent adds the event to a mistake that one event has caused. A value may have passed through a sorter, far from

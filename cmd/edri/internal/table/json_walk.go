@@ -1,8 +1,10 @@
 package table
 
 import (
-	"bytes"
-	"encoding/json"
+	"encoding/json/jsontext"
+
+	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/base/jsonwalk"
 )
 
 // maxPathBytes bounds the work for each value, however deep it lies.
@@ -33,64 +35,44 @@ func (s scalar) kind() string {
 func (s scalar) cell() string {
 	switch s.kind() {
 	case typeString:
-		return string(unquote(s.json))
+		return string(filter.Unquote(s.json))
 	case "":
 		return ""
 	}
 	return string(s.json)
 }
 
-func unquote(quoted []byte) []byte {
-	if bytes.IndexByte(quoted, '\\') < 0 {
-		return quoted[1 : len(quoted)-1]
-	}
-	var text string
-	_ = json.Unmarshal(quoted, &text) // it is a valid string
-	return []byte(text)
-}
-
-// walk visits the scalars of a text that json.Compact has written. A scalar is valid during its visit.
-// Unlike the tokens of encoding/json, this tells where each value stands, and allocates nothing for it.
+// walk visits the scalars of valid JSON. A scalar is valid during its visit.
 func walk(text []byte, visit func(scalar)) {
-	w := walker{text: text, path: make([]byte, 0, maxPathBytes), visit: visit}
+	w := walker{decoder: jsonwalk.Decoder(text), path: make([]byte, 0, maxPathBytes), visit: visit}
 	w.value()
 }
 
+// walker ignores its decoder's errors, since the text is valid.
 type walker struct {
-	text  []byte
-	at    int
-	path  []byte
-	visit func(scalar)
+	decoder *jsontext.Decoder
+	path    []byte
+	visit   func(scalar)
 }
 
 func (w *walker) value() {
-	begin := w.at
-	switch w.text[begin] {
-	case '{', '[':
-		w.container()
+	if kind := w.decoder.PeekKind(); kind == '{' || kind == '[' {
+		w.container(kind)
 		return
-	case '"':
-		w.skipString()
-	default:
-		for w.at < len(w.text) && w.text[w.at] != ',' && w.text[w.at] != '}' && w.text[w.at] != ']' {
-			w.at++
-		}
 	}
-	s := scalar{json: w.text[begin:w.at], offset: begin}
+	text, _ := w.decoder.ReadValue()
+	s := scalar{json: text, offset: int(w.decoder.InputOffset()) - len(text)}
 	if len(w.path) <= maxPathBytes {
 		s.path = w.path
 	}
 	w.visit(s)
 }
 
-func (w *walker) container() {
-	isObject, parent := w.text[w.at] == '{', len(w.path)
-	w.at++
-	for w.text[w.at] != '}' && w.text[w.at] != ']' {
-		if w.text[w.at] == ',' {
-			w.at++
-		}
-		if isObject {
+func (w *walker) container(kind jsontext.Kind) {
+	parent := len(w.path)
+	_, _ = w.decoder.ReadToken()
+	for next := w.decoder.PeekKind(); next != '}' && next != ']' && next != jsontext.KindInvalid; next = w.decoder.PeekKind() {
+		if kind == '{' {
 			w.name()
 		} else {
 			w.path = append(w.path, "[*]"...)
@@ -98,25 +80,14 @@ func (w *walker) container() {
 		w.value()
 		w.path = w.path[:parent]
 	}
-	w.at++
+	_, _ = w.decoder.ReadToken()
 }
 
-// name adds a member's name to the path, and goes to the member's value.
+// name adds a member's name to the path.
 func (w *walker) name() {
-	begin := w.at
-	w.skipString()
 	if len(w.path) > 0 {
 		w.path = append(w.path, '.')
 	}
-	w.path = append(w.path, unquote(w.text[begin:w.at])...)
-	w.at++ // the colon
-}
-
-func (w *walker) skipString() {
-	for w.at++; w.text[w.at] != '"'; w.at++ {
-		if w.text[w.at] == '\\' {
-			w.at++
-		}
-	}
-	w.at++
+	quoted, _ := w.decoder.ReadValue()
+	w.path = append(w.path, filter.Unquote(quoted)...)
 }
