@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
@@ -253,5 +254,17 @@ func damageError(path string, damage []backup.Damage) error {
 	return e
 }
 
-// ParseRate reads a number of bytes a second, such as 64MiB; 0 is no limit.
-func ParseRate(s string) (int64, error) { return parseBytes(s, 0, 1<<40) }
+// ErrMissingKey says that a backup or an archive is encrypted with a key that was not given.
+var ErrMissingKey = encryption.ErrKey
+
+// checkEncryption refuses a backup by its first bytes if the keys cannot decrypt it. A caller with keys expects
+// encryption, so an unencrypted backup is refused too.
+func checkEncryption(head []byte, keys *encryption.Keys) error {
+	if encryption.IsEncrypted(bytes.NewReader(head)) {
+		return keys.CheckHeader(head)
+	}
+	if keys != nil {
+		return errors.New("a key file is given, but the node does not encrypt backups; give each node the setting backup-key")
+	}
+	return nil
+}

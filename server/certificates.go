@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/internal/pki"
 )
@@ -192,4 +194,16 @@ func (c *certificates) forClients() func() (*tls.Config, error) {
 		return nil
 	}
 	return func() (*tls.Config, error) { return c.api.ClientConfig(""), nil }
+}
+
+var descCertificateEnd = gaugeDesc("certificate_end_timestamp_seconds", "Earliest expiry time of the node's TLS certificates, as a Unix time.")
+
+// Describe implements prometheus.Collector.
+func (c *certificates) Describe(ch chan<- *prometheus.Desc) { ch <- descCertificateEnd }
+
+// Collect implements prometheus.Collector.
+func (c *certificates) Collect(ch chan<- prometheus.Metric) {
+	if c != nil {
+		ch <- prometheus.MustNewConstMetric(descCertificateEnd, prometheus.GaugeValue, float64(c.first().NotAfter.Unix()))
+	}
 }

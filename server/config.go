@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
+	"net"
 	"net/netip"
+	"path/filepath"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/secrets"
 )
 
 // ErrConfig is in the chain of every error about configuration: the operator
@@ -138,4 +141,19 @@ func (c Config) secured() bool {
 // raftAddress is where peers dial.
 func (c Config) raftAddress() string {
 	return cmp.Or(c.RaftAdvertise, c.RaftListen)
+}
+
+// secretsDir returns the directory of this node's secrets.
+func (c Config) secretsDir() secrets.Dir {
+	return secrets.Dir(cmp.Or(c.Secrets, filepath.Join(c.DataDir, secrets.Folder)))
+}
+
+// bootstrapDelay returns consensus.Config.BootstrapDelay. A leader calls a silent member at least every two seconds. A
+// node that no other machine can reach starts at once, because development and tests create such nodes often.
+func (c *Config) bootstrapDelay() time.Duration {
+	host, _, _ := net.SplitHostPort(c.raftAddress())
+	if host == "localhost" || net.ParseIP(host).IsLoopback() {
+		return 0
+	}
+	return 3 * time.Second
 }

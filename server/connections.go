@@ -21,12 +21,6 @@ const (
 	lookupTimeout   = time.Second
 )
 
-// Names of the limits, which are those of their settings.
-const (
-	maxConnections           = connlimit.InAll
-	maxConnectionsPerAddress = connlimit.PerAddress
-)
-
 // connections holds the connections that clients have to the API's port to their limits. Those
 // from this machine and from members are not counted: nobody far away can use up their room.
 type connections struct {

@@ -6,12 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/server/host"
 )
 
 // serveWorker is the host of one worker in another language. It calls the cluster with the rights of the
@@ -54,26 +51,6 @@ type hostClient struct {
 func (c hostClient) HasLeader() bool {
 	id, _ := c.server.node.Leader()
 	return id != ""
-}
-
-var (
-	descHostWorkers = gaugeDesc("host_workers", "Number of SDK workers, such as Python and TypeScript workers, that are connected to this node.")
-	descHostBytes   = gaugeDesc("host_bytes", "Approximate memory that this node uses for its connected SDK workers.")
-)
-
-type hostCollector struct{ host *host.Host }
-
-// Describe implements prometheus.Collector.
-func (hostCollector) Describe(ch chan<- *prometheus.Desc) {
-	ch <- descHostWorkers
-	ch <- descHostBytes
-}
-
-// Collect implements prometheus.Collector.
-func (c hostCollector) Collect(ch chan<- prometheus.Metric) {
-	workers, bytes := c.host.Load()
-	ch <- prometheus.MustNewConstMetric(descHostWorkers, prometheus.GaugeValue, float64(workers))
-	ch <- prometheus.MustNewConstMetric(descHostBytes, prometheus.GaugeValue, float64(bytes))
 }
 
 // hostAlarms shows the host's alarms at its node.

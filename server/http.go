@@ -7,9 +7,6 @@ import (
 	"net/http/pprof"
 	"net/netip"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/silence"
 	"github.com/edri-io/edri/router/connector"
@@ -22,8 +19,11 @@ import (
 func (s *Server) openHTTP(hosts []string) error {
 	s.host = host.New(s.logger)
 	s.host.Alarms = hostAlarms{s.node}
-	registry, err := newRegistry(s.node.Status, s.machines.Router.Stats, append(s.latencies, quarantineCollector{s.node}, archiveCollector{s.node},
-		&timesCollector{s.node, s.machines.Schedules}, &keysCollector{s.node}, &workflowsCollector{s.node, s.machines.Workflows}, tunnelsCollector{s.machines.Tunnels}, hostCollector{s.host}, s.certs, s.clients)...)
+	build := ReadBuild()
+	registry, err := newRegistry(metricSources{
+		Node: s.node, Machines: s.machines, Host: s.host, Links: s.connector, Targets: s.targets,
+		Version: build.Version, Revision: build.Revision,
+	}, s.logger, append(s.latencies, s.certs, s.clients)...)
 	if err != nil {
 		return err
 	}
@@ -51,9 +51,9 @@ func (s *Server) openHTTP(hosts []string) error {
 		Rates:        s.rates.list,
 		Host:         s.serveWorker,
 		Limits:       s.cfg.Limits,
-		Version:      ReadBuild().Version,
+		Version:      build.Version,
 		Registerer:   registry,
-		Metrics:      s.metricsHandler(registry),
+		Metrics:      registry,
 		Lifetime:     streams,
 		Corrupt:      s.node.Damaged,
 		Logger:       s.logger,
@@ -116,24 +116,3 @@ func fromThisMachine(h http.Handler) http.Handler {
 		h.ServeHTTP(w, r)
 	})
 }
-
-// metricsHandler serves the common series, and the series of the subscriptions, queues and links that the
-// caller may read: the right to read metrics alone reveals no name.
-func (s *Server) metricsHandler(common prometheus.Gatherer) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		named := prometheus.NewRegistry()
-		named.MustRegister(&subscriptionsCollector{s.machines.Router, api.HiddenFrom(r, core.Subscriptions)})
-		named.MustRegister(pushCollector{s.targets, api.HiddenFrom(r, core.Subscriptions)})
-		named.MustRegister(queuesCollector{s.node, s.machines.Workflows, api.HiddenFrom(r, core.Queues)})
-		named.MustRegister(&linksCollector{s.connector, api.HiddenFrom(r, core.Links)})
-		promhttp.HandlerFor(prometheus.Gatherers{withRaftHelp{common}, named}, promhttp.HandlerOpts{
-			ErrorHandling: promhttp.ContinueOnError, // a node that is in trouble is the one to look at
-			ErrorLog:      metricsLog{s.logger},
-		}).ServeHTTP(w, r)
-	})
-}
-
-// metricsLog is the logger of promhttp.
-type metricsLog struct{ logger *slog.Logger }
-
-func (l metricsLog) Println(v ...any) { l.logger.Error("metrics could not be collected", "error", v) }

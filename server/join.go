@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"strings"
 	"sync"
 	"time"
@@ -99,14 +98,4 @@ func raftAddresses(ctx context.Context, urls []string, certs *certificates) ([]s
 		}
 	}
 	return addresses, errors.Join(failures...)
-}
-
-// bootstrapDelay returns consensus.Config.BootstrapDelay. A leader calls a silent member at least every two seconds. A
-// node that no other machine can reach starts at once, because development and tests create such nodes often.
-func (c *Config) bootstrapDelay() time.Duration {
-	host, _, _ := net.SplitHostPort(c.raftAddress())
-	if host == "localhost" || net.ParseIP(host).IsLoopback() {
-		return 0
-	}
-	return 3 * time.Second
 }

@@ -2,7 +2,6 @@ package server
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,8 +9,6 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/core/access"
-	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/linkfields"
 )
 
@@ -112,27 +109,5 @@ func writeLinks(out *bytes.Buffer, links []fileLink) error {
 			indent = "  "
 		}
 	}
-	return nil
-}
-
-// defineLink creates a link of the file or replaces its settings, and then waits until ctx ends.
-//
-// Its maker is local: whoever writes the file can also open the node's socket. A new link begins at
-// the node's start, because programs may append before the link is committed.
-func (s *Server) defineLink(ctx context.Context, l fileLink) error {
-	c, err := s.clientAs(access.Local)
-	if err != nil {
-		return err
-	}
-	from := managers.Start{Time: s.opened}
-	if l.from == "first" {
-		from = managers.Start{First: true}
-	}
-	_, err = c.EnsureLink(ctx, l.name, l.config, from)
-	_ = c.Close() // it has no open commits
-	if err != nil {
-		return fmt.Errorf("define link %s of the node's file: %w", l.name, err)
-	}
-	<-ctx.Done()
 	return nil
 }

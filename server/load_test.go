@@ -32,11 +32,31 @@ func sources(t *testing.T, yaml string, env, flags map[string]string) Sources {
 	return src
 }
 
+func certificateFolder(t *testing.T, h pki.Holder) string {
+	t.Helper()
+	authority, err := pki.NewAuthority(time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, err := authority.Issue(h, []string{"localhost"}, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := pki.FilesWith(pki.FilesOf("", h.Kind), pair, authority.Certificate)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(t.TempDir(), h.Name)
+	if err := pki.CreateFolder(nil, dir, files); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
 // Who has set EDRI_TLS for the command line can start a node in the same shell.
 func TestAClientsFolderInTheEnvironmentIsNotTheNodes(t *testing.T) {
 	t.Parallel()
-	by := newCertified(t)
-	mine, node := by.folder(pki.Holder{Kind: pki.Client, Name: "me"}, time.Now()), by.node("n1")
+	mine, node := certificateFolder(t, pki.Holder{Kind: pki.Client, Name: "me"}), certificateFolder(t, pki.Holder{Kind: pki.Node, Name: "n1"})
 	for _, c := range []struct{ env, want, origin string }{
 		{mine, "/certs/n1", "edri.yaml:1"}, {node, node, "env EDRI_TLS"}, {"/nothing", "/nothing", "env EDRI_TLS"},
 	} {

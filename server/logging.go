@@ -10,15 +10,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// NewLogger returns the node's logger.
-func NewLogger(w io.Writer, level slog.Level, format string) *slog.Logger {
-	options := &slog.HandlerOptions{Level: level}
-	if format == "json" {
-		return slog.New(slog.NewJSONHandler(w, options))
-	}
-	return slog.New(slog.NewTextHandler(w, options))
-}
-
 // raftLogger returns a logger for Raft whose lines go to logger. The callback reports whether the node is stopping.
 //
 // hclog hands lines to a sink next to writing them itself; with its own level at

@@ -71,7 +71,7 @@ func TestRaftLinesKeepLevelAndValues(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var out bytes.Buffer
-			test.log(raftLogger(NewLogger(&out, slog.LevelInfo, "text"), func() bool { return false }))
+			test.log(raftLogger(slog.New(slog.NewTextHandler(&out, nil)), func() bool { return false }))
 			got := strings.TrimSpace(out.String())
 			if _, rest, ok := strings.Cut(got, " "); ok { // without the time
 				got = rest
@@ -87,18 +87,9 @@ func TestALostQuorumIsAWarningUnlessTheNodeStops(t *testing.T) {
 	t.Parallel()
 	for stopping, want := range map[bool]string{false: "level=WARN", true: "level=INFO"} {
 		var out bytes.Buffer
-		raftLogger(NewLogger(&out, slog.LevelInfo, "text"), func() bool { return stopping }).Warn("failed to contact quorum of nodes, stepping down")
+		raftLogger(slog.New(slog.NewTextHandler(&out, nil)), func() bool { return stopping }).Warn("failed to contact quorum of nodes, stepping down")
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("stopping is %v: got %s, want %s", stopping, &out, want)
 		}
-	}
-}
-
-func TestLogFormatIsChosen(t *testing.T) {
-	t.Parallel()
-	var out bytes.Buffer
-	NewLogger(&out, slog.LevelWarn, "json").Warn("hello", "k", "v")
-	if !strings.Contains(out.String(), `"msg":"hello","k":"v"`) {
-		t.Errorf("got %s", out.String())
 	}
 }

@@ -1,55 +1,19 @@
 package server
 
 import (
-	"net/url"
+	"context"
 	"path/filepath"
+	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/core/access"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/server/login"
 )
 
-// Login names an OpenID issuer whose tokens the node accepts; see package login.
-type Login struct {
-	Issuer   string // URL; empty: none
-	Audience string
-	Claim    string
-	// Secret names the file in the secrets directory with the console's client secret; empty: none.
-	Secret string
-	// GroupsClaim names the claim with the caller's groups; empty: groups are ignored.
-	GroupsClaim string
-	// Scopes are additional scopes for logins to the console, separated by commas.
-	Scopes string
-}
-
 // loginKeys is the file in the data directory that keeps the issuer's keys.
 const loginKeys = "oidc-keys.json"
-
-// check finds settings of the issuer that do not go together.
-func (l Login) check() *problem {
-	if l.Issuer == "" {
-		if l.Audience != "" {
-			return wrong("oidc-audience", "goes with oidc-issuer")
-		}
-		if l.GroupsClaim != "" {
-			return wrong("oidc-groups-claim", "goes with oidc-issuer")
-		}
-		return nil
-	}
-	if err := secrets.CheckName(l.Secret); l.Secret != "" && err != nil {
-		return &problem{"oidc-secret", err}
-	}
-	u, err := url.Parse(l.Issuer)
-	switch {
-	case err != nil || u.Host == "" || u.RawQuery != "" || u.Fragment != "":
-		return wrong("oidc-issuer", "%q is no URL such as https://login.example.org", l.Issuer)
-	case u.Scheme != "https" && !(u.Scheme == "http" && IsLoopback(u.Host)):
-		return wrong("oidc-issuer", "%s does not begin with https://: whoever changes the issuer's answers on their way could be anybody", l.Issuer)
-	case l.Audience == "":
-		return wrong("oidc-audience", "is needed beside oidc-issuer: else tokens for the issuer's other programs would be taken")
-	}
-	return nil
-}
 
 // openLogin returns the issuer of the configuration, nil for none.
 func (s *Server) openLogin() *login.Issuer {
@@ -66,4 +30,36 @@ func (s *Server) openLogin() *login.Issuer {
 		GroupsClaim: l.GroupsClaim, Scopes: l.Scopes,
 		Now: func() time.Time { return time.Unix(0, s.node.Now()) }, Secret: secret, Logger: s.logger,
 	})
+}
+
+// recordWithin is how long the first request with a new OpenID token waits for the commit of its login.
+const recordWithin = 2 * time.Second
+
+// PersonOf returns what a valid OpenID token says about its holder.
+func (r *rights) PersonOf(token string) (p access.Person, ok bool) {
+	if r.login == nil || !login.IsToken(token) {
+		return p, false
+	}
+	name, profile, ok := r.login.Profile(token)
+	return access.Person{Principal: access.PersonPrefix + name, Name: profile.DisplayName, Groups: profile.Groups, Issued: profile.Issued}, ok
+}
+
+// RecordLogin tells the cluster about an OpenID token at its first use. It fails only if the caller would
+// otherwise be served with the wrong groups.
+func (r *rights) RecordLogin(ctx context.Context, token string) *event.Error {
+	p, ok := r.PersonOf(token)
+	if !ok || !r.IsNewLogin(p) || r.isCutOff() {
+		return nil // a node that is cut off serves nobody by their roles
+	}
+	ctx, cancel := context.WithTimeout(consensus.AskedBy(ctx, p.Principal), recordWithin)
+	defer cancel()
+	err := access.RecordLogin(ctx, r.auditor.Node, p)
+	if err == nil {
+		return nil
+	}
+	if known, _ := r.Person(p.Principal); !slices.Equal(known.Groups, p.Groups) {
+		return event.Errorf(event.CodeUnavailable, "this node cannot record the token's groups now: %v", err)
+	}
+	r.auditor.Logger.Warn("an action may be missing from the audit stream", "principal", p.Principal, "type", access.TypeLogin, "reason", err)
+	return nil
 }

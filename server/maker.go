@@ -5,13 +5,11 @@ import (
 	"context"
 	"net"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core/access"
-	"github.com/edri-io/edri/internal/base/secrets"
 )
 
 // Links and pushes act for their makers: the principals who defined them last. They have the
@@ -25,11 +23,6 @@ const (
 	// memberPing is how often a silent leader is asked whether it is there, and how long it may take to answer.
 	memberPing = 2 * time.Second
 )
-
-// secretsDir returns the directory of this node's secrets.
-func (c Config) secretsDir() secrets.Dir {
-	return secrets.Dir(cmp.Or(c.Secrets, filepath.Join(c.DataDir, secrets.Folder)))
-}
 
 // clientAs returns a client of this cluster with the current rights of a maker; empty: anonymous.
 // It needs no credential, and reaches the leader as members do. Close it before the server ends.

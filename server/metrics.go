@@ -1,61 +1,20 @@
 package server
 
 import (
-	"fmt"
-	"sync"
-
-	gometrics "github.com/armon/go-metrics"
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/edri-io/edri/consensus"
-	"github.com/edri-io/edri/router"
 )
-
-// raftSeries is where Raft's own measurements go. Raft (through
-// hashicorp/go-metrics/compat) and raft-wal both write to the one global of
-// armon/go-metrics, unless built with the tag hashicorpmetrics; so there is one
-// sink in a process, and nodes that share a process share it.
-var raftSeries = sync.OnceValues(func() (prometheus.Collector, error) {
-	sink := newSampleSink()
-	conf := gometrics.DefaultConfig("")
-	conf.EnableHostname = false
-	conf.EnableRuntimeMetrics = false
-	if _, err := gometrics.NewGlobal(conf, sink); err != nil {
-		return nil, fmt.Errorf("install sink of raft's metrics: %w", err)
-	}
-	return sink, nil
-})
-
-// newRegistry returns a registry with the process's, Raft's, the node's and its machines'
-// series.
-func newRegistry(status func() (consensus.Status, error), stats func() (router.Stats, error), machines ...prometheus.Collector) (*prometheus.Registry, error) {
-	raft, err := raftSeries()
-	if err != nil {
-		return nil, err
-	}
-	registry := prometheus.NewRegistry()
-	for _, c := range append([]prometheus.Collector{
-		collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		raft,
-		&nodeCollector{status},
-		&routerCollector{stats},
-	}, machines...) {
-		if err := registry.Register(c); err != nil {
-			return nil, fmt.Errorf("register metrics: %w", err)
-		}
-	}
-	return registry, nil
-}
 
 // nodeCollector reads the node's status when it is asked.
 type nodeCollector struct {
-	status func() (consensus.Status, error)
+	status            func() (consensus.Status, error)
+	version, revision string
 }
 
 var _ prometheus.Collector = (*nodeCollector)(nil)
 
+// gaugeDesc describes a series. It adds the prefix edri_ to the name.
 func gaugeDesc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("edri_"+name, help, labels, nil)
 }
@@ -100,8 +59,7 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
-	build := ReadBuild()
-	gauge(descBuild, 1, build.Version, build.Revision)
+	gauge(descBuild, 1, c.version, c.revision)
 	s, err := c.status()
 	if err != nil {
 		ch <- prometheus.NewInvalidMetric(descReady, err)

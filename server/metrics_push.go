@@ -25,10 +25,10 @@ func (c pushCollector) Describe(ch chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector. The names of subscriptions are valid labels, since they are UTF-8.
 func (c pushCollector) Collect(ch chan<- prometheus.Metric) {
 	for name, m := range c.targets.all() {
-		if m.push == nil || c.hides != nil && c.hides(name) {
+		if m == nil || c.hides != nil && c.hides(name) {
 			continue
 		}
-		s := m.push.Status()
+		s := m.Status()
 		ch <- prometheus.MustNewConstMetric(descPushes, prometheus.CounterValue, float64(s.Succeeded), name, "succeeded")
 		ch <- prometheus.MustNewConstMetric(descPushes, prometheus.CounterValue, float64(s.Failed), name, "failed")
 		ch <- prometheus.MustNewConstMetric(descPushes, prometheus.CounterValue, float64(s.Returned), name, "returned")

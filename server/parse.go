@@ -233,3 +233,6 @@ func checkNodeID(id string) error {
 	}
 	return nil
 }
+
+// ParseRate reads a number of bytes a second, such as 64MiB; 0 is no limit.
+func ParseRate(s string) (int64, error) { return parseBytes(s, 0, 1<<40) }

@@ -171,3 +171,23 @@ func (s *summary) quantile(q float64) float64 {
 	}
 	return math.NaN()
 }
+
+// commitP99 returns Raft's own measurement of the last 5 to 10 s; 0: it has none.
+func commitP99() time.Duration {
+	collector, _ := raftSeries() // no node starts after its error
+	sink, ok := collector.(*sampleSink)
+	if !ok {
+		return 0
+	}
+	sink.mu.Lock()
+	defer sink.mu.Unlock()
+	series := sink.summaries["raft_commitTime_"]
+	if series == nil {
+		return 0
+	}
+	series.age()
+	if ms := series.quantile(0.99); !math.IsNaN(ms) {
+		return time.Duration(ms * float64(time.Millisecond))
+	}
+	return 0
+}

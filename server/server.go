@@ -34,7 +34,7 @@ import (
 // that safe.)
 const (
 	stopWithin     = 4800 * time.Millisecond
-	finishManagers = 800 * time.Millisecond  // handlers that run, their settlements, and the starts of at-most-once steps
+	finishManagers = FinishManagers          // handlers that run, their settlements, and the starts of at-most-once steps
 	finishRequests = 1200 * time.Millisecond // requests under way, and streams that were told to end
 	finishWorkers  = 1000 * time.Millisecond // the last commits for hosted workers, during finishRequests
 	handOver       = 2000 * time.Millisecond // leadership
@@ -158,7 +158,9 @@ func New(cfg Config, opts Options) (*Server, error) {
 	s.clients = newConnections(cfg, s.otherMembers, s.tasks.Go, s.logger)
 	s.rights = newRights(s.machines.Access, s.node, s.openLogin(), !cfg.Insecure && !IsLoopback(s.cfg.Listen))
 	s.rights.auditor = access.Auditor{Node: s.node, Logger: s.logger}
-	s.targets = newTargets(s)
+	s.targets = newTargets(parts{
+		Node: s.node, Router: s.machines.Router, Settings: s.cfg, Logger: s.logger, ClientAs: s.clientAs, GrantsOf: s.rights.GrantsOf,
+	})
 	s.openConnector()
 	if err := s.openHTTP(cfg.hosts()); err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), handOver)

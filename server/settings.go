@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/connlimit"
 	"github.com/edri-io/edri/internal/base/remote"
 )
 
@@ -269,3 +270,9 @@ func formatNetworks(networks []netip.Prefix) string {
 }
 
 var levels = []slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}
+
+// Names of the limits, which are those of their settings.
+const (
+	maxConnections           = connlimit.InAll
+	maxConnectionsPerAddress = connlimit.PerAddress
+)

@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
+	"log/slog"
 	"reflect"
 	"sync"
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
@@ -23,15 +24,29 @@ import (
 const (
 	// targetAgain is how long the node waits before it reads the targets again, or joins again, after an error.
 	targetAgain = time.Second
+	// worksAfter is how long a member must run before its alarm ends.
+	worksAfter = 5 * time.Second
 	// targetAlarm and a subscription's name are the subject of its alarm.
 	targetAlarm = "target of "
 	// goneNote is the note of a subscription that a 410 has paused. The alarm lasts as long as that pause.
 	goneNote = "the receiver answered 410 Gone"
 )
 
+// parts are the parts of a node that the members use.
+type parts struct {
+	Node     *consensus.Node
+	Router   *router.Router
+	Settings Config
+	Logger   *slog.Logger
+	// ClientAs returns a client with the current rights of a principal.
+	ClientAs func(principal string) (*client.Client, error)
+	// GrantsOf returns the current rights of a principal, and their edition.
+	GrantsOf func(principal string) (consensus.Grants, uint64)
+}
+
 // targets makes this node a member of every subscription that has a target.
 type targets struct {
-	server  *Server
+	parts
 	running sync.WaitGroup
 
 	mu      sync.Mutex
@@ -53,8 +68,9 @@ type makerClient struct {
 	users int
 }
 
-func newTargets(s *Server) *targets {
-	return &targets{server: s, members: map[string]*targetMember{}, clients: map[string]*makerClient{}}
+// newTargets returns the members of a node. Call run next.
+func newTargets(p parts) *targets {
+	return &targets{parts: p, members: map[string]*targetMember{}, clients: map[string]*makerClient{}}
 }
 
 // run follows the subscriptions until ctx ends, and then waits for its members.
@@ -65,12 +81,12 @@ func (t *targets) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-t.server.machines.Router.TargetsChanged():
+		case <-t.Router.TargetsChanged():
 		case <-again:
 		}
 		again = nil
 		if err := t.follow(ctx); err != nil {
-			t.server.logger.Debug("the targets of subscriptions are not known yet", "error", err)
+			t.Logger.Debug("the targets of subscriptions are not known yet", "error", err)
 			again = time.After(targetAgain)
 		}
 	}
@@ -79,10 +95,10 @@ func (t *targets) run(ctx context.Context) {
 // follow starts and stops members, so that they are those of the present state.
 func (t *targets) follow(ctx context.Context) error {
 	// A node that has just started must not push to the URL of an old definition.
-	if err := t.server.node.Await(ctx, true, 0); err != nil {
+	if err := t.Node.Await(ctx, true, 0); err != nil {
 		return err
 	}
-	v := t.server.node.View()
+	v := t.Node.View()
 	defer v.Close()
 	wanted := map[string]router.Subscription{}
 	for s, err := range router.Targets(v) {
@@ -98,7 +114,7 @@ func (t *targets) follow(ctx context.Context) error {
 		if !reflect.DeepEqual(m.Subscription, wanted[name]) {
 			m.stop()
 			delete(t.members, name)
-			t.server.node.ClearAlarm(targetAlarm + name)
+			t.Node.ClearAlarm(targetAlarm + name)
 		}
 	}
 	for name, s := range wanted {
@@ -113,7 +129,7 @@ func (t *targets) follow(ctx context.Context) error {
 func (t *targets) startLocked(ctx context.Context, s router.Subscription) *targetMember {
 	m := &targetMember{Subscription: s}
 	ctx, m.stop = context.WithCancel(ctx)
-	target, cfg := s.Config.Target, t.server.cfg
+	target, cfg := s.Config.Target, t.Settings
 	if target.Push != "" {
 		m.push, m.err = push.New(push.Config{
 			Subscription: s.Config, Name: cfg.NodeID, Allow: cfg.PushAllow,
@@ -133,7 +149,7 @@ func (t *targets) startLocked(ctx context.Context, s router.Subscription) *targe
 // keepServing is a member until ctx ends. An error is an alarm, since the maker's rights may come back.
 func (t *targets) keepServing(ctx context.Context, m *targetMember) {
 	for {
-		works := time.AfterFunc(managersWait, func() { t.fail(m, nil) })
+		works := time.AfterFunc(worksAfter, func() { t.fail(m, nil) })
 		err := t.serve(ctx, m)
 		works.Stop()
 		if ctx.Err() != nil {
@@ -170,7 +186,7 @@ func (t *targets) as(maker string, use func(*client.Client) error) error {
 	t.mu.Lock()
 	c := t.clients[maker]
 	if c == nil {
-		made, err := t.server.clientAs(maker)
+		made, err := t.ClientAs(maker)
 		if err != nil {
 			t.mu.Unlock()
 			return err
@@ -197,7 +213,7 @@ func (t *targets) as(maker string, use func(*client.Client) error) error {
 // permit returns the right to a URL or a secret that the maker of a push has lost.
 func (t *targets) permit(target *event.Target) error {
 	maker := target.Maker
-	grants, _ := t.server.rights.GrantsOf(maker)
+	grants, _ := t.GrantsOf(maker)
 	if !grants.Allows(core.Right{Verb: core.Push, Object: core.URLs, Name: target.Push}) {
 		return fmt.Errorf("its maker %s lacks the right push on the URL", maker) // whose path may be secret
 	}
@@ -225,9 +241,9 @@ func (t *targets) alarmLocked(m *targetMember) {
 		core.PrivateAlarm{
 			Text: fmt.Sprintf("subscription %q: %s", name, what), Object: core.Subscriptions, Name: name,
 			Public: fmt.Sprintf("subscription %q: its target takes no events", name),
-		}.Raise(t.server.node, targetAlarm+name)
+		}.Raise(t.Node, targetAlarm+name)
 	} else {
-		t.server.node.ClearAlarm(targetAlarm + name)
+		t.Node.ClearAlarm(targetAlarm + name)
 	}
 }
 
@@ -257,11 +273,15 @@ func (t *targets) trouble(subscription string) (what string) {
 	return what
 }
 
-// all returns the members by subscription.
-func (t *targets) all() map[string]*targetMember {
+// all returns the push of each member, by subscription. It is nil if the target is a run.
+func (t *targets) all() map[string]*push.Member {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return maps.Clone(t.members)
+	pushes := make(map[string]*push.Member, len(t.members))
+	for name, m := range t.members {
+		pushes[name] = m.push
+	}
+	return pushes
 }
 
 // oneGeneration is a cluster whose members handle only the events of one generation. While this node

@@ -23,7 +23,7 @@ const maxRunDeliveries = 256
 // serveRuns is a member that commits a start or a signal with each acknowledgement.
 func (t *targets) serveRuns(ctx context.Context, c managers.Cluster, s *event.Subscription) error {
 	return c.Consume(ctx, s.Name, managers.Consumer{
-		Member: t.server.cfg.NodeID, Concurrency: min(s.MaxInFlight, maxRunDeliveries), Grace: 100 * time.Millisecond,
+		Member: t.Settings.NodeID, Concurrency: min(s.MaxInFlight, maxRunDeliveries), Grace: 100 * time.Millisecond,
 		Handle: func(_ context.Context, d managers.Delivery) managers.Settlement {
 			op, err := runOp(s.Target, &d)
 			if err != nil { // another attempt would fail alike

@@ -388,7 +388,7 @@ func TestAMemberLeavesTheEventsOfAnotherGenerationAlone(t *testing.T) {
 	g.emit("order.placed", "1")
 	ctx, stop := context.WithCancel(g.ctx)
 	ended := make(chan error, 1)
-	stale := oneGeneration{g.admin, g.info("a").Generation + 1}
+	stale := oneGeneration{Client: g.admin, generation: g.info("a").Generation + 1}
 	go func() {
 		ended <- stale.Consume(ctx, "a", managers.Consumer{Handle: func(context.Context, managers.Delivery) managers.Settlement {
 			t.Error("the event was handled")
