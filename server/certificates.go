@@ -15,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/server/config"
 )
 
 const (
@@ -36,8 +37,8 @@ type certificates struct {
 }
 
 // openCertificates reads the certificates of the configuration; nil: it has none.
-func openCertificates(cfg Config, revoked func(key [32]byte) bool, logger *slog.Logger) (*certificates, error) {
-	if !cfg.secured() {
+func openCertificates(cfg config.Config, revoked func(key [32]byte) bool, logger *slog.Logger) (*certificates, error) {
+	if !cfg.Secured() {
 		return nil, nil
 	}
 	c, err := readCertificates(cfg, logger)
@@ -45,20 +46,20 @@ func openCertificates(cfg Config, revoked func(key [32]byte) bool, logger *slog.
 		err = c.check(cfg)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+		return nil, fmt.Errorf("%w: %w", config.ErrConfig, err)
 	}
 	c.api.Refuse(revoked)
 	c.peers.Credentials.Refuse(revoked)
 	return c, nil
 }
 
-func readCertificates(cfg Config, logger *slog.Logger) (*certificates, error) {
+func readCertificates(cfg config.Config, logger *slog.Logger) (*certificates, error) {
 	if cfg.TLS != "" {
-		if isClients(cfg.TLS) {
+		if config.IsClients(cfg.TLS) {
 			return nil, fmt.Errorf("tls: folder %s has a client's certificate; make a folder with node.crt by running 'edri certs node'", cfg.TLS)
 		}
 		files := pki.FilesOf(cfg.TLS, pki.Node)
-		cfg.APICerts, cfg.PeerCerts = CertFiles(files), CertFiles(files)
+		cfg.APICerts, cfg.PeerCerts = config.CertFiles(files), config.CertFiles(files)
 	}
 	api, err := pki.Open(pki.Files(cfg.APICerts), logger)
 	if err != nil {
@@ -76,7 +77,7 @@ func readCertificates(cfg Config, logger *slog.Logger) (*certificates, error) {
 
 // check refuses certificates with which this node would not be taken for itself, or clients
 // would be taken for nodes.
-func (c *certificates) check(cfg Config) error {
+func (c *certificates) check(cfg config.Config) error {
 	if !c.peers.AnyHolder {
 		if h, _ := pki.HolderOf(c.peers.Credentials.Certificate()); h != (pki.Holder{Kind: pki.Node, Name: cfg.NodeID}) {
 			return fmt.Errorf("the certificate belongs to %s, but this node is %s; use this node's certificate", h, cfg.NodeID)

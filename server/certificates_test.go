@@ -15,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
+	"github.com/edri-io/edri/server/config"
 )
 
 // certified makes certificates of one authority.
@@ -111,7 +112,7 @@ func TestANodeWithCertificatesServesOnlyTheirHolders(t *testing.T) {
 	for _, insecure := range []bool{false, true} {
 		cfg.Insecure = insecure
 		cfg.RaftListen = freeAddress(t)
-		cfg.Peers = []Peer{{"n1", cfg.RaftListen}}
+		cfg.Peers = []config.Peer{{ID: "n1", Address: cfg.RaftListen}}
 		cfg.DataDir = filepath.Join(t.TempDir(), "data")
 		s := start(t, cfg)
 		s.awaitReady(t)
@@ -185,18 +186,20 @@ func TestCertificatesThatDoNotFitTheNodeAreRefused(t *testing.T) {
 	t.Parallel()
 	certs := newCertified(t)
 	n1, client := certs.node("n1"), certs.folder(pki.Holder{Kind: pki.Client, Name: "x"}, time.Now())
-	files := CertFiles(pki.FilesOf(n1, pki.Node))
+	files := config.CertFiles(pki.FilesOf(n1, pki.Node))
 	for name, c := range map[string]struct {
-		change func(*Config)
+		change func(*config.Config)
 		want   string
 	}{
-		"another node's":      {func(c *Config) { c.TLS = certs.node("n2") }, "edri://node/n2, but this node is n1"},
-		"a client's":          {func(c *Config) { c.TLS = client }, "has a client's certificate"},
-		"no folder":           {func(c *Config) { c.TLS = "nowhere" }, "nowhere"},
-		"a folder and files":  {func(c *Config) { c.TLS, c.APICerts = n1, files }, "tls-cert"},
-		"files for one port":  {func(c *Config) { c.APICerts = files }, "peer-cert"},
-		"a key is left out":   {func(c *Config) { c.APICerts, c.PeerCerts = files, CertFiles{Cert: files.Cert, CA: files.CA} }, "peer-key"},
-		"one for all unnamed": {func(c *Config) { f := unnamed(t, certs); c.APICerts, c.PeerCerts = f, f }, "signs only nodes"},
+		"another node's":     {func(c *config.Config) { c.TLS = certs.node("n2") }, "edri://node/n2, but this node is n1"},
+		"a client's":         {func(c *config.Config) { c.TLS = client }, "has a client's certificate"},
+		"no folder":          {func(c *config.Config) { c.TLS = "nowhere" }, "nowhere"},
+		"a folder and files": {func(c *config.Config) { c.TLS, c.APICerts = n1, files }, "tls-cert"},
+		"files for one port": {func(c *config.Config) { c.APICerts = files }, "peer-cert"},
+		"a key is left out": {func(c *config.Config) {
+			c.APICerts, c.PeerCerts = files, config.CertFiles{Cert: files.Cert, CA: files.CA}
+		}, "peer-key"},
+		"one for all unnamed": {func(c *config.Config) { f := unnamed(t, certs); c.APICerts, c.PeerCerts = f, f }, "signs only nodes"},
 	} {
 		cfg := single(t)
 		c.change(&cfg)
@@ -213,7 +216,7 @@ func TestCertificatesThatDoNotFitTheNodeAreRefused(t *testing.T) {
 }
 
 // unnamed are the files of a certificate as other authorities sign them, without a holder's URI.
-func unnamed(t *testing.T, by certified) CertFiles {
+func unnamed(t *testing.T, by certified) config.CertFiles {
 	t.Helper()
 	self := newCertified(t).node("n1")
 	files := pki.FilesOf(self, pki.Node)
@@ -231,7 +234,7 @@ func unnamed(t *testing.T, by certified) CertFiles {
 			t.Fatal(err)
 		}
 	}
-	return CertFiles{Cert: files.Cert, Key: files.Key, CA: authority}
+	return config.CertFiles{Cert: files.Cert, Key: files.Key, CA: authority}
 }
 
 // told is whom a node tells of its alarms.

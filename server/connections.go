@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/connlimit"
 	"github.com/edri-io/edri/internal/base/oslimit"
+	"github.com/edri-io/edri/server/config"
 )
 
 const (
@@ -36,7 +37,7 @@ type connections struct {
 	looked time.Time           // when they were looked up last
 }
 
-func newConnections(cfg Config, members func() []consensus.MemberStatus, start func(func()), logger *slog.Logger) *connections {
+func newConnections(cfg config.Config, members func() []consensus.MemberStatus, start func(func()), logger *slog.Logger) *connections {
 	c := &connections{
 		members: members, start: start,
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -52,7 +53,7 @@ func newConnections(cfg Config, members func() []consensus.MemberStatus, start f
 		Name: "API", User: oslimit.Client, Most: cfg.MaxConnections, MostOfOne: cfg.MaxConnectionsPerAddress,
 		Exempt: c.isExempt, Refused: c.countRefusal, Logger: logger,
 	})
-	for _, limit := range []string{maxConnections, maxConnectionsPerAddress, connlimit.OpenFiles} {
+	for _, limit := range []string{config.MaxConnections, config.MaxConnectionsPerAddress, connlimit.OpenFiles} {
 		c.refused.WithLabelValues(limit)
 		c.refusedByGateway.WithLabelValues(limit)
 	}

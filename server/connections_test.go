@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/server/config"
 )
 
 // remoteConn is a connection that comes from an address.
@@ -35,7 +36,7 @@ type callers struct {
 }
 
 func newCallers(t *testing.T, most, mostOfOne int, members ...consensus.MemberStatus) *callers {
-	cfg := Config{MaxConnections: most, MaxConnectionsPerAddress: mostOfOne}
+	cfg := config.Config{MaxConnections: most, MaxConnectionsPerAddress: mostOfOne}
 	now := func(f func()) { go f() }
 	c := newConnections(cfg, func() []consensus.MemberStatus { return members }, now, slog.New(slog.DiscardHandler))
 	port := newHanded(&net.TCPAddr{})
@@ -103,8 +104,8 @@ func TestConnectionsAreHeldToTheirLimits(t *testing.T) {
 			t.Error("a caller of this machine is refused")
 		}
 	}
-	c.tells(maxConnections, 1)
-	c.tells(maxConnectionsPerAddress, 1)
+	c.tells(config.MaxConnections, 1)
+	c.tells(config.MaxConnectionsPerAddress, 1)
 	c.tells("", 3)
 	_ = first.Close()
 	_ = first.Close() // counts once

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/server/config"
 )
 
 // exitUsage is the exit code for mistakes that the operator must correct.
@@ -14,7 +15,7 @@ func ExitCode(err error) int {
 	switch {
 	case err == nil:
 		return 0
-	case errors.Is(err, ErrConfig):
+	case errors.Is(err, config.ErrConfig):
 		return exitUsage
 	}
 	return consensus.StartExitCode(err)

@@ -13,17 +13,18 @@ import (
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/integration/line"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/server/config"
 )
 
 // clusterOfThree returns the nodes of one cluster. The client of each node follows the leader.
 func clusterOfThree(t *testing.T) (nodes []*linked) {
 	t.Helper()
-	var configs []Config
-	var peers []Peer
+	var configs []config.Config
+	var peers []config.Peer
 	for i := range 3 {
 		cfg := single(t)
 		cfg.NodeID = fmt.Sprint("n", i+1)
-		configs, peers = append(configs, cfg), append(peers, Peer{cfg.NodeID, cfg.RaftListen})
+		configs, peers = append(configs, cfg), append(peers, config.Peer{ID: cfg.NodeID, Address: cfg.RaftListen})
 	}
 	for _, cfg := range configs {
 		cfg.Peers = peers

@@ -20,6 +20,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/config"
 )
 
 // linked is a cluster of one in a test of links.
@@ -30,7 +31,7 @@ type linked struct {
 	ctx context.Context
 }
 
-func newLinked(t *testing.T, cfg Config) *linked {
+func newLinked(t *testing.T, cfg config.Config) *linked {
 	t.Helper()
 	s := start(t, cfg)
 	s.awaitReady(t)
@@ -42,7 +43,7 @@ func newLinked(t *testing.T, cfg Config) *linked {
 }
 
 // fixed is single with an address that stays the same.
-func fixed(t *testing.T) Config {
+func fixed(t *testing.T) config.Config {
 	cfg := single(t)
 	cfg.Listen = freeAddress(t)
 	return cfg
@@ -138,7 +139,7 @@ func (n *linked) told(typ string) (data map[string]string) {
 
 func (n *linked) secret(name, text string) {
 	n.Helper()
-	dir := string(n.cfg.secretsDir())
+	dir := string(n.cfg.SecretsDir())
 	n.ok(os.MkdirAll(dir, 0o700))
 	n.ok(os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 }
@@ -341,7 +342,7 @@ func TestALinkNeedsItsSecretsAndRights(t *testing.T) {
 	site.ok(site.SetRole(site.ctx, maker))
 	must[client.Link](t)(ann.CreateLink(site.ctx, "hub", config, managers.Start{First: true}))
 	site.put("s:t:a1")
-	site.alarms("create " + filepath.Join(string(site.cfg.secretsDir()), "hub.token"))
+	site.alarms("create " + filepath.Join(string(site.cfg.SecretsDir()), "hub.token"))
 
 	folder := certs.folder(pki.Holder{Kind: pki.Client, Name: "berlin"}, time.Now())
 	site.secret("hub.crt", string(must[[]byte](t)(os.ReadFile(filepath.Join(newCertified(t).node("n1"), "ca.crt")))))

@@ -23,7 +23,7 @@ func (s *Server) openLogin() *login.Issuer {
 	}
 	var secret func() (string, error)
 	if l.Secret != "" {
-		secret = s.cfg.secretsDir().Reader(l.Secret)
+		secret = s.cfg.SecretsDir().Reader(l.Secret)
 	}
 	return login.Open(login.Config{
 		Issuer: l.Issuer, Audience: l.Audience, Claim: l.Claim, File: filepath.Join(s.cfg.DataDir, loginKeys),

@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/server/config"
 )
 
 func TestHoldersOfOpenIDTokensHaveTheirRoles(t *testing.T) {
@@ -29,7 +30,7 @@ func TestHoldersOfOpenIDTokensHaveTheirRoles(t *testing.T) {
 	defer web.Close()
 	issuer.SetIssuer(web.URL)
 	cfg := single(t)
-	cfg.Login = Login{Issuer: web.URL, Audience: "edri", Claim: "sub"}
+	cfg.Login = config.Login{Issuer: web.URL, Audience: "edri", Claim: "sub"}
 	s := start(t, cfg)
 	s.get(t, "/readyz", isOK)
 	if err := access.Bind(t.Context(), s.node, "oidc/ann", access.Operator); err != nil {
@@ -65,7 +66,7 @@ func TestANodeWithoutTheIssuersKeysIsUnavailable(t *testing.T) {
 	down := httptest.NewServer(http.NotFoundHandler())
 	defer down.Close()
 	cfg := single(t)
-	cfg.Login = Login{Issuer: down.URL, Audience: "edri", Claim: "sub"}
+	cfg.Login = config.Login{Issuer: down.URL, Audience: "edri", Claim: "sub"}
 	s := start(t, cfg)
 	s.get(t, "/readyz", isOK)
 	for token, want := range map[string]int{"of.the.issuer": http.StatusServiceUnavailable, "edri_wrong": http.StatusUnauthorized} {
@@ -96,7 +97,7 @@ func TestSettingsOfAnIssuerBelongTogether(t *testing.T) {
 		{"", "edri", "oidc-issuer"},
 	} {
 		cfg := single(t)
-		cfg.Login = Login{Issuer: c.issuer, Audience: c.audience, Claim: "sub"}
+		cfg.Login = config.Login{Issuer: c.issuer, Audience: c.audience, Claim: "sub"}
 		if err := cfg.Check(); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("issuer %q for %q: %v, want %q", c.issuer, c.audience, err, c.want)
 		}

@@ -32,7 +32,7 @@ func (s *Server) Client() (*client.Client, error) {
 	url := "http://" + net.JoinHostPort(host, port)
 	anyone, _ := s.machines.Access.Of(access.Anonymous)
 	switch {
-	case s.cfg.scheme() == "https":
+	case s.cfg.Scheme() == "https":
 		url = s.cfg.APIURL() // the certificate may hold no other name
 	case s.certs == nil && s.socket != nil && !anyone.Everything():
 		url = "unix:" + s.socket.Addr().String() // it has no other credential
@@ -65,9 +65,9 @@ func (s *Server) startManagers() (*runningManagers, error) {
 	ctx, cancel := context.WithCancel(context.Background()) // ended by stop
 	r := &runningManagers{stop: cancel, list: list}
 	r.running.Go(func() { s.targets.run(ctx) })
-	for _, l := range s.cfg.links {
+	for _, l := range s.cfg.Links {
 		// The connector clears the alarms whose subjects begin with "link ".
-		r.running.Go(func() { s.runAgain(ctx, "the file's link "+l.name, func() error { return s.defineLink(ctx, l) }) })
+		r.running.Go(func() { s.runAgain(ctx, "the file's link "+l.Name, func() error { return s.defineLink(ctx, l) }) })
 	}
 	r.running.Go(func() { s.runAgain(ctx, "requests of links", func() error { return s.connector.Run(ctx) }) })
 	if len(list) == 0 && len(s.services) == 0 {

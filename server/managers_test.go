@@ -22,6 +22,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/managerstest"
+	"github.com/edri-io/edri/server/config"
 )
 
 // clientOf returns a client within the server's process.
@@ -64,7 +65,7 @@ func TestManagersAndWorkersLiveAsLongAsTheNode(t *testing.T) {
 		return managers.Emit("inline", "made", nil), nil
 	})
 	cfg := single(t)
-	cfg.Workers = []Worker{{
+	cfg.Workers = []config.Worker{{
 		Name:         "shell",
 		Subscription: event.Subscription{Name: "shell", Filter: event.Filter{Exact: map[string]string{"type": "placed"}}},
 		Start:        managers.Start{Now: true},
@@ -127,7 +128,7 @@ func TestAStopLeavesNothingOfAWorkerThatHangs(t *testing.T) {
 	}
 	cfg := single(t)
 	file := filepath.Join(t.TempDir(), "pids")
-	cfg.Workers = []Worker{{
+	cfg.Workers = []config.Worker{{
 		Name:         "shell",
 		Subscription: event.Subscription{Name: "shell", Filter: event.Filter{Exact: map[string]string{"type": "placed"}}},
 		Process:      managers.Process{Command: []string{"sh", "-c", stubborn}, Env: []string{"PIDS=" + file}},

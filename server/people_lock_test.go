@@ -20,6 +20,7 @@ import (
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/server/config"
 )
 
 func TestALockEndsAnOpenTailAndAConsoleSession(t *testing.T) {
@@ -31,7 +32,7 @@ func TestALockEndsAnOpenTailAndAConsoleSession(t *testing.T) {
 	defer web.Close()
 	issuer.SetIssuer(web.URL)
 	cfg := single(t)
-	cfg.Login = Login{Issuer: web.URL, Audience: "edri", Claim: "sub", GroupsClaim: "groups"}
+	cfg.Login = config.Login{Issuer: web.URL, Audience: "edri", Claim: "sub", GroupsClaim: "groups"}
 	g := newGateOf(t, cfg)
 	g.fine(g.admin.BindRole(g.ctx, "group/ops", access.Admin))
 	now := time.Now()

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"
+	"github.com/edri-io/edri/server/config"
 )
 
 // startProvider starts npm's oidc-provider, and returns its URL.
@@ -91,7 +92,7 @@ func TestGroupsOfARealProviderGiveRolesUntilAPersonIsLockedOut(t *testing.T) {
 	cfg := single(t)
 	cfg.Listen = freeAddress(t)
 	callback := "http://" + cfg.Listen + "/console/callback"
-	cfg.Login = Login{Issuer: startProvider(t, callback), Audience: "edri", Claim: "sub", GroupsClaim: "groups", Scopes: "profile,groups"}
+	cfg.Login = config.Login{Issuer: startProvider(t, callback), Audience: "edri", Claim: "sub", GroupsClaim: "groups", Scopes: "profile,groups"}
 	g := newGateOf(t, cfg)
 	g.fine(g.admin.BindRole(g.ctx, "group/support", access.Admin), g.admin.BindRole(g.ctx, "oidc/1001", access.Writer))
 

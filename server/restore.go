@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/machines"
 )
 
@@ -78,7 +79,7 @@ type RestoreInfo struct {
 // start on the directory until Restore has succeeded.
 func Restore(ctx context.Context, o RestoreOptions) (_ RestoreInfo, err error) {
 	if err := checkRestore(&o); err != nil {
-		return RestoreInfo{}, fmt.Errorf("%w: %w", ErrConfig, err)
+		return RestoreInfo{}, fmt.Errorf("%w: %w", config.ErrConfig, err)
 	}
 	keys, err := encryption.ReadKeys(o.KeyFile)
 	if err != nil {
@@ -167,7 +168,7 @@ func checkRestore(o *RestoreOptions) error {
 	if err := event.CheckName("node id", o.NodeID); err != nil {
 		return err
 	}
-	if err := checkDialAddress(o.RaftAdvertise); err != nil {
+	if err := config.CheckDialAddress(o.RaftAdvertise); err != nil {
 		return fmt.Errorf("raft address %q: %w", o.RaftAdvertise, err)
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/internal/restorer"
 )
 
@@ -50,10 +51,10 @@ func replayed(r restorer.Result) *Replayed {
 func (o ArchiveOptions) open(ctx context.Context, keys *encryption.Keys, target restorer.Target, progress func(bytes int)) (*restorer.Source, error) {
 	store, err := objects.OpenExisting(o.Place, objects.WithSecretFile(o.SecretFile))
 	if errors.Is(err, objects.ErrNoCredentials) {
-		return nil, fmt.Errorf("%w: %w; give --archive-secret FILE, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", ErrConfig, err)
+		return nil, fmt.Errorf("%w: %w; give --archive-secret FILE, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", config.ErrConfig, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: archive: %w", ErrConfig, err)
+		return nil, fmt.Errorf("%w: archive: %w", config.ErrConfig, err)
 	}
 	mux, err := offlineMachines()
 	if err != nil {
@@ -63,7 +64,7 @@ func (o ArchiveOptions) open(ctx context.Context, keys *encryption.Keys, target 
 	if o.Epoch != "" {
 		cfg.Epoch, err = event.ParseEpoch(o.Epoch)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+			return nil, fmt.Errorf("%w: %w", config.ErrConfig, err)
 		}
 	}
 	return restorer.Open(ctx, cfg)

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/server/api"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/login"
 )
 
@@ -24,7 +25,7 @@ const (
 )
 
 var errOpen = fmt.Errorf("%w: insecure: this cluster lets callers without credentials do everything; "+
-	"take that right away with 'edri roles unbind anonymous admin' before nodes start without insecure", ErrConfig)
+	"take that right away with 'edri roles unbind anonymous admin' before nodes start without insecure", config.ErrConfig)
 
 // rights answers the API's questions about callers.
 //

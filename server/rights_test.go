@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server/config"
 )
 
 // leaderless is a node that cannot catch up.
@@ -57,12 +58,12 @@ func TestAnOpenClusterStaysOnItsMachineUnlessTold(t *testing.T) {
 	s := start(t, single(t))
 	s.awaitReady(t)
 	exposed := newRights(s.machines.Access, s.node, nil, true)
-	if err := exposed.learn(t.Context()); !errors.Is(err, ErrConfig) || !exposed.Behind() {
+	if err := exposed.learn(t.Context()); !errors.Is(err, config.ErrConfig) || !exposed.Behind() {
 		t.Errorf("an open cluster leaves its machine: %v", err)
 	}
 	alone := newRights(s.machines.Access, leaderless{s.node}, nil, true)
 	alone.heardAgo(servesAlone + time.Second)
-	if err := alone.learn(t.Context()); !errors.Is(err, ErrConfig) {
+	if err := alone.learn(t.Context()); !errors.Is(err, config.ErrConfig) {
 		t.Errorf("an open cluster without a leader leaves its machine: %v", err)
 	}
 	if r := newRights(s.machines.Access, leaderless{s.node}, nil, false); r.Behind() {

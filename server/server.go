@@ -23,6 +23,7 @@ import (
 	"github.com/edri-io/edri/internal/base/silence"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/router/connector"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/host"
 	"github.com/edri-io/edri/server/internal/lockouts"
 	"github.com/edri-io/edri/server/machines"
@@ -34,7 +35,7 @@ import (
 // that safe.)
 const (
 	stopWithin     = 4800 * time.Millisecond
-	finishManagers = FinishManagers          // handlers that run, their settlements, and the starts of at-most-once steps
+	finishManagers = config.FinishManagers   // handlers that run, their settlements, and the starts of at-most-once steps
 	finishRequests = 1200 * time.Millisecond // requests under way, and streams that were told to end
 	finishWorkers  = 1000 * time.Millisecond // the last commits for hosted workers, during finishRequests
 	handOver       = 2000 * time.Millisecond // leadership
@@ -70,7 +71,7 @@ type Service struct {
 
 // Server is a node with its API.
 type Server struct {
-	cfg    Config
+	cfg    config.Config
 	logger *slog.Logger
 	opened time.Time
 
@@ -108,7 +109,7 @@ type Server struct {
 }
 
 // New opens the ports and the data directory. Close or Run must follow.
-func New(cfg Config, opts Options) (*Server, error) {
+func New(cfg config.Config, opts Options) (*Server, error) {
 	if opts.Exit == nil {
 		return nil, errors.New("server: Options.Exit is required")
 	}
@@ -138,14 +139,14 @@ func New(cfg Config, opts Options) (*Server, error) {
 		return nil, errors.Join(err, port.Close())
 	}
 	nodeConfig := s.nodeConfig(opts)
-	if nodeConfig.Archive, err = cfg.openArchive(); err != nil {
+	if nodeConfig.Archive, err = cfg.OpenArchive(); err != nil {
 		return nil, errors.Join(err, port.Close())
 	}
-	if s.backupKeys, err = cfg.readBackupKeys(); err != nil {
+	if s.backupKeys, err = cfg.ReadBackupKeys(); err != nil {
 		return nil, errors.Join(err, port.Close())
 	}
 	nodeConfig.Archive.Keys = s.backupKeys
-	cfg.logArchiveEndpoint(s.logger)
+	cfg.LogArchiveEndpoint(s.logger)
 	if err := s.addMachines(&nodeConfig); err != nil {
 		return nil, errors.Join(err, port.Close())
 	}
@@ -156,13 +157,13 @@ func New(cfg Config, opts Options) (*Server, error) {
 		return nil, errors.Join(fmt.Errorf("open node: %w", err), port.Close())
 	}
 	s.clients = newConnections(cfg, s.otherMembers, s.tasks.Go, s.logger)
-	s.rights = newRights(s.machines.Access, s.node, s.openLogin(), !cfg.Insecure && !IsLoopback(s.cfg.Listen))
+	s.rights = newRights(s.machines.Access, s.node, s.openLogin(), !cfg.Insecure && !config.IsLoopback(s.cfg.Listen))
 	s.rights.auditor = access.Auditor{Node: s.node, Logger: s.logger}
 	s.targets = newTargets(parts{
 		Node: s.node, Router: s.machines.Router, Settings: s.cfg, Logger: s.logger, ClientAs: s.clientAs, GrantsOf: s.rights.GrantsOf,
 	})
 	s.openConnector()
-	if err := s.openHTTP(cfg.hosts()); err != nil {
+	if err := s.openHTTP(cfg.Hostnames()); err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), handOver)
 		defer cancel()
 		return nil, errors.Join(err, s.node.Close(ctx), port.Close())
@@ -218,9 +219,9 @@ func (s *Server) nodeConfig(opts Options) consensus.Config {
 		seeds = seedsOf(c.Join, s.certs, s.logger)
 	}
 	return consensus.Config{
-		Name: c.NodeID, Dir: c.DataDir, Peers: peers, Seeds: seeds, Replace: c.Replace, BootstrapDelay: c.bootstrapDelay(),
+		Name: c.NodeID, Dir: c.DataDir, Peers: peers, Seeds: seeds, Replace: c.Replace, BootstrapDelay: c.BootstrapDelay(),
 		StaysAlone: seeds == nil && len(peers) == 1,
-		RaftListen: c.RaftListen, RaftAdvertise: c.raftAddress(), APIURL: c.APIURL(),
+		RaftListen: c.RaftListen, RaftAdvertise: c.RaftAddress(), APIURL: c.APIURL(),
 		Limits:        c.Limits,
 		FlushInterval: c.FlushInterval, SegmentBytes: c.SegmentBytes, Window: c.DedupWindow, SessionTTL: c.SessionTTL,
 		SnapshotLogBytes: c.SnapshotLogBytes, TrailingLogBytes: c.TrailingLogBytes,
@@ -238,7 +239,7 @@ func (s *Server) nodeConfig(opts Options) consensus.Config {
 }
 
 // URL is where the API listens.
-func (s *Server) URL() string { return s.cfg.scheme() + "://" + s.cfg.Listen }
+func (s *Server) URL() string { return s.cfg.Scheme() + "://" + s.cfg.Listen }
 
 // Node is the node itself.
 func (s *Server) Node() *consensus.Node { return s.node }
@@ -252,7 +253,7 @@ func (s *Server) Run(ctx context.Context) error {
 		s.logger.Warn("nothing is encrypted or authenticated (insecure)")
 	}
 	s.logger.Info("node runs", "node_id", s.cfg.NodeID, "server_id", s.node.ServerID(), "data_dir", s.cfg.DataDir,
-		"api", s.cfg.APIURL(), "raft", s.cfg.raftAddress(), "version", ReadBuild().Version)
+		"api", s.cfg.APIURL(), "raft", s.cfg.RaftAddress(), "version", ReadBuild().Version)
 	watched, stopWatching := context.WithCancel(ctx)
 	defer stopWatching()
 	failed := s.serve(watched)

@@ -23,6 +23,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/store"
 )
 
@@ -37,10 +38,10 @@ func freeAddress(t *testing.T) string {
 }
 
 // single returns the configuration of a cluster of one.
-func single(t *testing.T) Config {
+func single(t *testing.T) config.Config {
 	t.Helper()
 	raft := freeAddress(t)
-	e, err := Load(Sources{Preset: map[string]string{
+	e, err := config.Load(config.Sources{Preset: map[string]string{
 		"node-id": "n1", "data-dir": filepath.Join(t.TempDir(), "data"), "peers": "n1=" + raft,
 		"listen": "127.0.0.1:0", "raft-listen": raft,
 	}})
@@ -56,13 +57,13 @@ type running struct {
 	stop func() error
 }
 
-func start(t *testing.T, cfg Config) running {
+func start(t *testing.T, cfg config.Config) running {
 	t.Helper()
 	return startWith(t, cfg, Options{})
 }
 
 // startWith starts a server whose goroutines are labelled with the test's name.
-func startWith(t *testing.T, cfg Config, opts Options) running {
+func startWith(t *testing.T, cfg config.Config, opts Options) running {
 	t.Helper()
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.NewTextHandler(t.Output(), nil))
@@ -275,7 +276,7 @@ func TestErrorsHaveTheirExitCodes(t *testing.T) {
 	for want, errs := range map[int][]error{
 		0:  {nil},
 		1:  {errors.New("other"), store.ErrLocked, ErrStopTooSlow, errors.Join(store.ErrIO, syscall.ENOMEM)},
-		2:  {ErrConfig},
+		2:  {config.ErrConfig},
 		10: {store.ErrIO},
 		11: {store.ErrCorrupt, raftlog.ErrCorrupt, &store.CorruptError{}, &raftlog.CorruptError{}, log.ErrBehind},
 		12: {core.ErrUndecodable},
@@ -296,7 +297,7 @@ func TestConfigThatLoadDidNotMakeIsCheckedToo(t *testing.T) {
 	t.Parallel()
 	cfg := single(t)
 	cfg.Listen = "0.0.0.0:0"
-	if _, err := New(cfg, Options{Exit: func(int) {}}); !errors.Is(err, ErrConfig) {
+	if _, err := New(cfg, Options{Exit: func(int) {}}); !errors.Is(err, config.ErrConfig) {
 		t.Errorf("got %v", err)
 	}
 }

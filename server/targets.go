@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/push"
 	"github.com/edri-io/edri/router"
+	"github.com/edri-io/edri/server/config"
 )
 
 const (
@@ -36,7 +37,7 @@ const (
 type parts struct {
 	Node     *consensus.Node
 	Router   *router.Router
-	Settings Config
+	Settings config.Config
 	Logger   *slog.Logger
 	// ClientAs returns a client with the current rights of a principal.
 	ClientAs func(principal string) (*client.Client, error)
@@ -133,9 +134,9 @@ func (t *targets) startLocked(ctx context.Context, s router.Subscription) *targe
 	if target.Push != "" {
 		m.push, m.err = push.New(push.Config{
 			Subscription: s.Config, Name: cfg.NodeID, Allow: cfg.PushAllow,
-			Secret:  cfg.secretsDir().Reader(target.Secret),
-			Headers: cfg.secretsDir().Reader(target.Headers),
-			Proxy:   cfg.PushProxy.forReceiver(target.Push, cfg.secretsDir()),
+			Secret:  cfg.SecretsDir().Reader(target.Secret),
+			Headers: cfg.SecretsDir().Reader(target.Headers),
+			Proxy:   cfg.PushProxy.ForReceiver(target.Push, cfg.SecretsDir()),
 			Permit:  func() error { return t.permit(target) },
 			Changed: func() { t.fail(m, nil) },
 		})

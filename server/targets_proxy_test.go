@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/config"
 )
 
 func TestAPushSendsItsHeadersThroughTheProxy(t *testing.T) {
@@ -25,7 +26,7 @@ func TestAPushSendsItsHeadersThroughTheProxy(t *testing.T) {
 	t.Cleanup(proxy.Close)
 	cfg := pushing(t)
 	cfg.Secrets = t.TempDir()
-	cfg.PushProxy = PushProxy{URL: proxy.URL, Secret: "proxy.login"}
+	cfg.PushProxy = config.PushProxy{URL: proxy.URL, Secret: "proxy.login"}
 	g := newGateOf(t, cfg)
 	g.role("pusher", "push urls *")
 	g.role("user", "use secrets bills.headers")

@@ -20,11 +20,12 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/workflows"
 )
 
 // pushing returns the configuration of a node that may push to the test's receivers.
-func pushing(t *testing.T) Config {
+func pushing(t *testing.T) config.Config {
 	t.Helper()
 	cfg := single(t)
 	cfg.PushAllow = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
@@ -144,7 +145,7 @@ func TestAPushActsWithTheCurrentRightsOfItsMaker(t *testing.T) {
 	if got := g.info("bills").TargetError; r.requests.Load() > 0 || !strings.Contains(got, "secret bills.key") {
 		t.Errorf("%d requests without the secret, and the error is %q", r.requests.Load(), got)
 	}
-	dir := string(g.cfg.secretsDir())
+	dir := string(g.cfg.SecretsDir())
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -245,7 +246,7 @@ func TestGonePausesAPushAndSoDoesARestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg := pushing(t)
-	if err := os.MkdirAll(string(cfg.secretsDir()), 0o700); err != nil { // an operator has put the secrets there first
+	if err := os.MkdirAll(string(cfg.SecretsDir()), 0o700); err != nil { // an operator has put the secrets there first
 		t.Fatal(err)
 	}
 	must[RestoreInfo](t)(Restore(g.ctx, RestoreOptions{Path: file.Name(), DataDir: cfg.DataDir, NodeID: cfg.NodeID, RaftAdvertise: cfg.RaftListen}))

@@ -15,15 +15,16 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/config"
 )
 
 // peerConfigs returns the settings of a cluster's nodes.
-func peerConfigs(t *testing.T, nodes int) (configs []Config) {
-	peers := make([]Peer, nodes)
+func peerConfigs(t *testing.T, nodes int) (configs []config.Config) {
+	peers := make([]config.Peer, nodes)
 	for i := range peers {
 		cfg := single(t)
 		cfg.NodeID, cfg.Peers = fmt.Sprint("n", i+1), peers
-		configs, peers[i] = append(configs, cfg), Peer{cfg.NodeID, cfg.RaftListen}
+		configs, peers[i] = append(configs, cfg), config.Peer{ID: cfg.NodeID, Address: cfg.RaftListen}
 	}
 	return configs
 }

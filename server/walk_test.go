@@ -22,6 +22,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/server/config"
 )
 
 // allowed has the rights of the ready-made roles. Each role has those of the roles before it, too. Lines
@@ -195,7 +196,7 @@ func newGate(t *testing.T) *gate {
 	return newGateOf(t, single(t))
 }
 
-func newGateOf(t *testing.T, cfg Config) *gate {
+func newGateOf(t *testing.T, cfg config.Config) *gate {
 	t.Helper()
 	g := &gate{T: t, running: start(t, cfg), http: plainHTTP2(t), tokens: map[string]string{}}
 	g.awaitReady(t)

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/config"
 )
 
 func TestANewWorkerMustSayWhereItBeginsIfStoredEventsMatch(t *testing.T) {
@@ -40,7 +41,7 @@ func TestAWorkerGetsOnlyNewEventsAfterADeletion(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	cfg := single(t)
-	cfg.Workers = []Worker{{
+	cfg.Workers = []config.Worker{{
 		Name:         "shell",
 		Subscription: event.Subscription{Name: "shell", Filter: event.Filter{Exact: map[string]string{"type": "placed"}}},
 		Start:        managers.Start{First: true},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 )
 
 // devSettings are the settings of a development node, and their defaults where they
@@ -38,9 +39,9 @@ browser.`,
   edri-server dev --data-dir /tmp/trial --listen 127.0.0.1:0`,
 		Args: cobra.NoArgs,
 	}
-	var offered []server.Setting
+	var offered []config.Setting
 	preset := map[string]string{"node-id": "dev"}
-	for _, s := range server.Settings() {
+	for _, s := range config.Settings() {
 		for _, d := range devSettings {
 			if d.name != s.Name {
 				continue
@@ -61,7 +62,7 @@ browser.`,
 		}
 		preset["peers"] = "dev=" + preset["raft-listen"]
 		maps.DeleteFunc(flags, func(name, _ string) bool { return isDevAddress(name) })
-		e, err := server.Load(server.Sources{Flags: flags, LookupEnv: p.devEnv, Preset: preset})
+		e, err := config.Load(config.Sources{Flags: flags, LookupEnv: p.devEnv, Preset: preset})
 		if err != nil {
 			return err
 		}
@@ -74,7 +75,7 @@ browser.`,
 // devEnv looks up only devSettings, so that an environment for a real node does not
 // reach into a trial. It leaves out the addresses, which devAddresses has already chosen.
 func (p *program) devEnv(variable string) (string, bool) {
-	for _, s := range server.Settings() {
+	for _, s := range config.Settings() {
 		if s.Env() == variable && !isDevAddress(s.Name) && slices.ContainsFunc(devSettings, func(d struct{ name, preset string }) bool { return d.name == s.Name }) {
 			return p.lookupEnv(variable)
 		}
@@ -92,9 +93,9 @@ func (p *program) devAddresses(flags, preset map[string]string) error {
 		_, port, err := net.SplitHostPort(address)
 		switch {
 		case err != nil: // Load reports it
-		case !server.IsLoopback(address):
+		case !config.IsLoopback(address):
 			return fmt.Errorf("%w: %s: %s is not on the loopback interface; to serve other machines, use 'edri-server run'",
-				server.ErrConfig, name, address)
+				config.ErrConfig, name, address)
 		case port == "0":
 			l, err := net.Listen("tcp", address)
 			if err != nil {
@@ -111,7 +112,7 @@ func (p *program) devAddresses(flags, preset map[string]string) error {
 // devAddress is the value of an address setting.
 func (p *program) devAddress(flags map[string]string, name string) string {
 	address, ok := flags[name]
-	for _, s := range server.Settings() {
+	for _, s := range config.Settings() {
 		if ok || s.Name != name {
 			continue
 		}
@@ -124,7 +125,7 @@ func (p *program) devAddress(flags map[string]string, name string) string {
 }
 
 // printDev says where everything is.
-func (p *program) printDev(s *server.Server, cfg server.Config) error {
+func (p *program) printDev(s *server.Server, cfg config.Config) error {
 	dir, err := filepath.Abs(cfg.DataDir)
 	if err != nil {
 		return fmt.Errorf("find the data directory: %w", err)

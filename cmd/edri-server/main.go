@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/internal/base/redact"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/traces"
 )
 
@@ -110,7 +111,7 @@ func (p *program) root() *cobra.Command {
 }
 
 // serve opens the node, says so by opened, and runs it until ctx ends.
-func (p *program) serve(ctx context.Context, cfg server.Config, opened func(*server.Server) error) error {
+func (p *program) serve(ctx context.Context, cfg config.Config, opened func(*server.Server) error) error {
 	logger := server.NewLogger(p.stderr, cfg.LogLevel, cfg.LogFormat)
 	defer traces.Start("edri-server", logger)()
 	var node atomic.Pointer[server.Server]

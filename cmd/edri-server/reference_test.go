@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/cmd/internal/clitest"
 	"github.com/edri-io/edri/integration/reference"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 )
 
 func TestReferenceOfCommands(t *testing.T) {
@@ -20,7 +20,7 @@ func TestReferenceOfCommands(t *testing.T) {
 			continue
 		}
 		// The page of the settings describes these flags, unless the command has another default.
-		for _, s := range server.Settings() {
+		for _, s := range config.Settings() {
 			if f := cmd.Flag(s.Name); f != nil {
 				f.Hidden = f.Usage == s.Doc || f.Usage == s.Doc+" (default "+s.Default+")"
 			}
@@ -32,7 +32,7 @@ func TestReferenceOfCommands(t *testing.T) {
 func TestReferenceOfSettings(t *testing.T) {
 	t.Parallel()
 	var page strings.Builder
-	for _, s := range server.Settings() {
+	for _, s := range config.Settings() {
 		value := "not set"
 		if s.Default != "" {
 			value = "`" + s.Default + "`"

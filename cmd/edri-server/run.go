@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 )
 
 func (p *program) runCommand() *cobra.Command {
@@ -49,24 +50,24 @@ Exit codes:
   edri-server run --config edri.yaml --print-config`,
 		Args: cobra.NoArgs,
 	}
-	p.runsNode(cmd, server.Settings(), server.Read)
+	p.runsNode(cmd, config.Settings(), config.Read)
 	return cmd
 }
 
 // runsNode makes cmd run a node. It adds the settings as flags, and gets their values from read.
-func (p *program) runsNode(cmd *cobra.Command, settings []server.Setting, read func(server.Sources) (*server.Effective, error)) {
+func (p *program) runsNode(cmd *cobra.Command, settings []config.Setting, read func(config.Sources) (*config.Effective, error)) {
 	var file string
 	var printConfig bool
 	flags := cmd.Flags()
 	values := addSettings(flags, settings)
-	flags.StringVar(&file, "config", "", "YAML file with the node's settings, workers and links; or set "+server.FileEnv)
+	flags.StringVar(&file, "config", "", "YAML file with the node's settings, workers and links; or set "+config.FileEnv)
 	flags.BoolVar(&printConfig, "print-config", false, "print each setting and its source, then exit; the exit code is 2 if the settings are invalid")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		p.began = true
-		for _, warning := range server.Misspelt(os.Environ()) {
+		for _, warning := range config.Misspelt(os.Environ()) {
 			fmt.Fprintln(p.stderr, "edri-server: warning:", warning)
 		}
-		e, err := read(server.Sources{Flags: values.given(flags), LookupEnv: p.lookupEnv, File: file})
+		e, err := read(config.Sources{Flags: values.given(flags), LookupEnv: p.lookupEnv, File: file})
 		if err != nil {
 			return err
 		}
@@ -85,7 +86,7 @@ type settingFlags map[string]*string
 
 // addSettings makes a flag of each setting. Its value stays text: package server
 // reads it, as it reads the environment and the file.
-func addSettings(flags *pflag.FlagSet, settings []server.Setting) settingFlags {
+func addSettings(flags *pflag.FlagSet, settings []config.Setting) settingFlags {
 	flags.SortFlags = false
 	values := make(settingFlags, len(settings))
 	for _, s := range settings {

@@ -11,10 +11,11 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 )
 
 // services are those that run beside the node: the gateway, if there is a site. node is set before they run.
-func (p *program) services(cfg server.Config, node *atomic.Pointer[server.Server], logger *slog.Logger) []server.Service {
+func (p *program) services(cfg config.Config, node *atomic.Pointer[server.Server], logger *slog.Logger) []server.Service {
 	g := cfg.Gateway
 	if g.Site == "" {
 		return nil

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 )
 
 // switchDefaults are the defaults in which a switch differs from another node.
@@ -27,7 +27,7 @@ unless you give --peers or --join, and it keeps events for 7 days. See 'edri-ser
       --listen 0.0.0.0:7420 --advertise hub.example.org:7420`,
 		Args: cobra.NoArgs,
 	}
-	settings := server.Settings()
+	settings := config.Settings()
 	for i, s := range settings {
 		settings[i].Default = cmp.Or(switchDefaults[s.Name], s.Default)
 	}
@@ -36,13 +36,13 @@ unless you give --peers or --join, and it keeps events for 7 days. See 'edri-ser
 }
 
 // readSwitch reads the settings of a switch. If they name no other nodes, the node is its own only peer.
-func readSwitch(src server.Sources) (*server.Effective, error) {
+func readSwitch(src config.Sources) (*config.Effective, error) {
 	src.Preset = switchDefaults
-	e, err := server.Read(src)
+	e, err := config.Read(src)
 	if err != nil || len(e.Peers) > 0 || len(e.Join) > 0 || e.Replace != "" {
 		return e, err
 	}
 	// Check finds a mistake in the name or the address, and names that setting.
-	e.Peers = []server.Peer{{ID: e.NodeID, Address: cmp.Or(e.RaftAdvertise, e.RaftListen)}}
+	e.Peers = []config.Peer{{ID: e.NodeID, Address: cmp.Or(e.RaftAdvertise, e.RaftListen)}}
 	return e, nil
 }

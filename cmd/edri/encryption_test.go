@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 )
 
 // keyedMachine has the key files "old", "new" and "both" in its secrets directory.
@@ -165,11 +166,11 @@ func TestBackupsAreEncryptedByTheNode(t *testing.T) {
 func TestANodeWithoutItsKeyFileDoesNotStart(t *testing.T) {
 	t.Parallel()
 	r := emptyMachine(t)
-	loaded := sure(server.Load(server.Sources{Preset: map[string]string{
+	loaded := sure(config.Load(config.Sources{Preset: map[string]string{
 		"node-id": "n1", "peers": "n1=" + r.raft, "data-dir": t.TempDir(), "listen": r.address, "raft-listen": r.raft, "backup-key": "absent",
 	}}))
 	_, err := server.New(loaded.Config, server.Options{Logger: slog.New(slog.DiscardHandler), Exit: func(int) {}})
-	if !errors.Is(err, server.ErrConfig) || !strings.Contains(err.Error(), "backup-key") {
+	if !errors.Is(err, config.ErrConfig) || !strings.Contains(err.Error(), "backup-key") {
 		t.Errorf("got %v, want an error that names the setting", err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/virtual"
 	"github.com/edri-io/edri/workflows"
 )
@@ -85,7 +86,7 @@ func (r *restorable) start(dir string) {
 		"node-id": "n1", "peers": "n1=" + r.raft, "data-dir": dir, "listen": r.address, "raft-listen": r.raft, "push-allow": "127.0.0.1",
 	}
 	maps.Copy(preset, r.settings)
-	loaded := sure(server.Load(server.Sources{Preset: preset}))
+	loaded := sure(config.Load(config.Sources{Preset: preset}))
 	exit := func(code int) { r.Errorf("the node asks for exit code %d", code) }
 	s := sure(server.New(loaded.Config, server.Options{Logger: slog.New(slog.NewTextHandler(&r.log, nil)), Exit: exit, Virtual: r.clock}))
 	ctx, cancel := context.WithCancel(context.Background())

@@ -21,6 +21,7 @@ import (
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -91,7 +92,7 @@ func startNode(dir string, settings map[string]string) (url string, stop func(),
 		"listen": "127.0.0.1:0", "raft-listen": raft,
 	}
 	maps.Copy(preset, settings)
-	e, err := server.Load(server.Sources{Preset: preset})
+	e, err := config.Load(config.Sources{Preset: preset})
 	if err != nil {
 		return "", nil, err
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -126,7 +126,7 @@ func TestEveryFieldOfASubscriptionIsReadFromANodesFile(t *testing.T) {
 		if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		e, err := server.Load(server.Sources{File: path})
+		e, err := config.Load(config.Sources{File: path})
 		if err != nil {
 			t.Fatalf("%v, of\n%s", err, file)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 )
 
 var quiet = slog.New(slog.DiscardHandler)
@@ -40,7 +41,7 @@ func (w *world) newNode() *node {
 }
 
 func (n *node) startNode() {
-	loaded := must(server.Load(server.Sources{Preset: map[string]string{
+	loaded := must(config.Load(config.Sources{Preset: map[string]string{
 		"node-id": "n1", "peers": "n1=" + n.raft, "data-dir": n.dir, "listen": n.api, "raft-listen": n.raft, "push-allow": "127.0.0.0/8",
 		"archive": n.archive, "archive-lag": "100ms",
 	}}))

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/virtual"
 )
 
@@ -73,7 +74,7 @@ func (s *site) await(what string, holds func() bool) {
 
 func (s *site) startNode(clock *virtual.Clock) {
 	s.clock = clock
-	loaded, err := server.Load(server.Sources{Preset: map[string]string{
+	loaded, err := config.Load(config.Sources{Preset: map[string]string{
 		"node-id": nodeID, "peers": nodeID + "=" + s.raft, "data-dir": s.dir, "listen": "127.0.0.1:0", "raft-listen": s.raft,
 	}})
 	s.check(err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 )
 
 // trial has the node's differences from edri-server.
@@ -35,13 +36,13 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 || args[0] != "run" {
-		return fmt.Errorf("%w: the command is run", server.ErrConfig)
+		return fmt.Errorf("%w: the command is run", config.ErrConfig)
 	}
 	t, given, err := parse(args[1:])
 	if err != nil {
-		return fmt.Errorf("%w: %w", server.ErrConfig, err)
+		return fmt.Errorf("%w: %w", config.ErrConfig, err)
 	}
-	e, err := server.Load(server.Sources{Flags: given, LookupEnv: os.LookupEnv})
+	e, err := config.Load(config.Sources{Flags: given, LookupEnv: os.LookupEnv})
 	if err != nil {
 		return err
 	}
@@ -80,7 +81,7 @@ func parse(args []string) (trial, map[string]string, error) {
 	flags.Uint64Var(&t.hashInterval, "trial-hash-interval", 0, "entries between hashes that are compared")
 	flags.BoolVar(&t.deadly, "trial-deadly", false, "run a manager whose handler ends the process where an event says so")
 	given := map[string]string{}
-	for _, s := range server.Settings() {
+	for _, s := range config.Settings() {
 		take := func(value string) error { given[s.Name] = value; return nil }
 		if s.Value == "" {
 			flags.BoolFunc(s.Name, s.Doc, take)

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 )
 
 // readyWithin is how long a node may take until it serves, on a machine that is busy.
@@ -54,7 +55,7 @@ func newServer(t testing.TB, settings map[string]string) (*server.Server, error)
 		"listen": "127.0.0.1:0", "raft-listen": raft, "push-allow": "127.0.0.0/8,::1",
 	}
 	maps.Copy(preset, settings)
-	loaded, err := server.Load(server.Sources{Preset: preset})
+	loaded, err := config.Load(config.Sources{Preset: preset})
 	if err != nil {
 		return nil, err
 	}

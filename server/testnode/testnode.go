@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/virtual"
 )
 
@@ -78,7 +79,7 @@ func (n *Node) open(cfg Config) (*server.Server, error) {
 	if cfg.Advertise != "" {
 		preset["advertise"] = cfg.Advertise
 	}
-	loaded, err := server.Load(server.Sources{Preset: preset})
+	loaded, err := config.Load(config.Sources{Preset: preset})
 	if err != nil {
 		return nil, err
 	}

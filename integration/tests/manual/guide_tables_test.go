@@ -24,7 +24,6 @@ import (
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -219,7 +218,7 @@ func TestGuideHasEverySetting(t *testing.T) {
 		"--node-id", "n1", "--data-dir", "n1", "--peers", "n1=127.0.0.1:7421").Output()
 	harness.Must(t, err)
 	var missing []string
-	for _, s := range server.Settings() {
+	for _, s := range config.Settings() {
 		missing = append(missing, s.Name)
 		line := regexp.MustCompile(`--` + s.Name + ` .*` + regexp.QuoteMeta(s.Doc) + `(.*)`).FindStringSubmatch(string(help))
 		isZero := s.Default == "false" || s.Default == "0" // the help leaves these out

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 )
 
 func archiveVerifyCommand(a *app.App) *cobra.Command {
@@ -56,7 +57,7 @@ func verifyArchive(ctx context.Context, a *app.App, options server.VerifyArchive
 	options.Progress = func(bytes int) { p.received.Add(int64(bytes)) }
 	verified, err := server.VerifyArchive(ctx, options)
 	p.stop()
-	if errors.Is(err, server.ErrConfig) {
+	if errors.Is(err, config.ErrConfig) {
 		return cli.Usagef("%w", err)
 	}
 	if err != nil && len(verified.Problems) == 0 {

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -88,7 +89,7 @@ To write a backup to a file named verify, run 'edri backup ./verify'.`,
 }
 
 func (f *backupFlags) parseRate() (int64, error) {
-	rate, err := server.ParseRate(f.rate)
+	rate, err := config.ParseRate(f.rate)
 	if err != nil {
 		return 0, cli.Usagef("--rate: %w", err)
 	}

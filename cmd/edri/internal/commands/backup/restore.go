@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -96,7 +97,7 @@ func restore(ctx context.Context, a *app.App, f restoreFlags) error {
 	warning := ownerWarning(f.options.DataDir) // before the restore makes the folder
 	info, err := server.Restore(ctx, f.options)
 	p.stop()
-	if errors.Is(err, server.ErrConfig) {
+	if errors.Is(err, config.ErrConfig) {
 		return cli.Usagef("%w", err)
 	}
 	if err != nil {

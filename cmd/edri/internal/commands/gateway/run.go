@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/internal/base/remote"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -63,7 +63,7 @@ gateway provides TLS.`,
 		switch {
 		case (f.cert == "") != (f.key == ""):
 			return cli.Usagef("give both --cert and --key, or neither")
-		case f.cert == "" && !f.insecure && !server.IsLoopback(f.listen):
+		case f.cert == "" && !f.insecure && !config.IsLoopback(f.listen):
 			return cli.Usagef("--listen %s is not on the loopback interface: without TLS anyone on the network can read and change pages; give --cert and --key, or --insecure", f.listen)
 		case f.connections < 1:
 			return cli.Usagef("--max-connections %d: must be at least 1", f.connections)

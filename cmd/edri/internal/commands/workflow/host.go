@@ -23,7 +23,7 @@ import (
 	"github.com/edri-io/edri/internal/base/connlimit"
 	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/pki"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/host"
 )
 
@@ -63,7 +63,7 @@ token. Use --insecure instead if a proxy in front of the host provides TLS.`,
 	flags.StringVar(&key, "key", "", "file with the certificate's key")
 	flags.BoolVar(&insecure, "insecure", false, "allow workers without TLS or token on addresses other than loopback")
 	cmd.RunE = a.Action(func(ctx context.Context, _ []string) error {
-		exposed := !insecure && !server.IsLoopback(listen)
+		exposed := !insecure && !config.IsLoopback(listen)
 		switch {
 		case (cert == "") != (key == ""):
 			return cli.Usagef("give both --cert and --key, or neither")

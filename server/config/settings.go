@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"log/slog"
@@ -59,7 +59,7 @@ var settings = []Setting{
 		func(c *Config) *string { return &c.RaftAdvertise }),
 	{Name: "allow-hosts", Value: "NAME,...",
 		Doc: "extra host names under which a browser or proxy on the node's own machine may reach the node (* allows all names); localhost and the hosts in the settings 'listen' and 'advertise' are always allowed",
-		set: func(c *Config, s string) (err error) { c.AllowHosts, err = parseHosts(s); return err },
+		set: func(c *Config, s string) (err error) { c.AllowHosts, err = parseHostnames(s); return err },
 		get: func(c *Config) string { return strings.Join(c.AllowHosts, ",") }},
 	{Name: "peers", Value: "ID=HOST:PORT,...",
 		Doc: "Raft addresses of all 1, 3 or 5 nodes, including this one; must be the same on every node",
@@ -101,9 +101,9 @@ var settings = []Setting{
 		Doc: "accept connections without TLS, even from other machines; they are neither encrypted nor authenticated",
 		set: func(c *Config, s string) (err error) { c.Insecure, err = parseBool(s); return err },
 		get: func(c *Config) string { return strconv.FormatBool(c.Insecure) }},
-	count(maxConnections, "10000", 1, 1_000_000, "maximum number of API connections, not counting those from this machine and other members",
+	count(MaxConnections, "10000", 1, 1_000_000, "maximum number of API connections, not counting those from this machine and other members",
 		func(c *Config) *int { return &c.MaxConnections }),
-	count(maxConnectionsPerAddress, "2000", 1, 1_000_000, "maximum number of API connections from one address or IPv6 /64 network",
+	count(MaxConnectionsPerAddress, "2000", 1, 1_000_000, "maximum number of API connections from one address or IPv6 /64 network",
 		func(c *Config) *int { return &c.MaxConnectionsPerAddress }),
 	interval("header-timeout", "10s", 10*time.Millisecond, 10*time.Minute, "time limit for the TLS handshake and for the headers of an API request",
 		func(c *Config) *time.Duration { return &c.HeaderTimeout }),
@@ -273,6 +273,6 @@ var levels = []slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.
 
 // Names of the limits, which are those of their settings.
 const (
-	maxConnections           = connlimit.InAll
-	maxConnectionsPerAddress = connlimit.PerAddress
+	MaxConnections           = connlimit.InAll
+	MaxConnectionsPerAddress = connlimit.PerAddress
 )

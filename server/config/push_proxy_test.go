@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"strings"
@@ -16,7 +16,7 @@ func TestTheSettingsOfThePushProxy(t *testing.T) {
 		"shop.test:81": true, "a.SHOP.test.": true, "corp.test": true, "10.1.2.3": true, "[::1]": true,
 		"myshop.test": false, "shop.test.other.test": false, "192.0.2.1": false,
 	} {
-		if got := p.forReceiver("https://"+host, "") == nil; got != direct {
+		if got := p.ForReceiver("https://"+host, "") == nil; got != direct {
 			t.Errorf("%s is direct: got %v", host, got)
 		}
 	}

@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"fmt"
@@ -20,8 +20,8 @@ func checkListenAddress(s string) error {
 	return checkPort(s, port, 0)
 }
 
-// checkDialAddress accepts HOST:PORT that another machine can dial.
-func checkDialAddress(s string) error { return checkDialable(s, 1) }
+// CheckDialAddress accepts HOST:PORT that another machine can dial.
+func CheckDialAddress(s string) error { return checkDialable(s, 1) }
 
 func checkDialable(s string, lowestPort uint64) error {
 	host, port, err := net.SplitHostPort(s)
@@ -48,7 +48,7 @@ func checkPort(s, port string, lo uint64) error {
 // proxy serves TLS.
 func checkAPIAddress(s string) error {
 	if !isURL(s) {
-		return checkDialAddress(s)
+		return CheckDialAddress(s)
 	}
 	u, err := url.Parse(s)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" ||
@@ -58,8 +58,8 @@ func checkAPIAddress(s string) error {
 	return nil
 }
 
-// hosts are the names by which browsers may reach the API over loopback.
-func (c Config) hosts() []string {
+// Hostnames are the names by which browsers may reach the API over loopback.
+func (c Config) Hostnames() []string {
 	names := slices.Clip(c.AllowHosts)
 	for _, address := range []string{c.Listen, c.Advertise} {
 		if u, err := url.Parse(address); isURL(address) && err == nil {

@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"bytes"
@@ -15,45 +15,45 @@ import (
 // linksKey has no flag and no variable.
 const linksKey = "links"
 
-// fileLink is an entry of the list links in the YAML file.
-type fileLink struct {
-	name   string
-	from   string // first or now; empty: now
-	config client.LinkConfig
+// Link is an entry of the list links in the YAML file.
+type Link struct {
+	Name   string
+	From   string // first or now; empty: now
+	Config client.LinkConfig
 }
 
 // fields returns the keys of an entry.
-func (l *fileLink) fields() []linkfields.Field {
-	name := linkfields.Field{Name: "name", Text: func() string { return l.name },
-		Set: func(text string) error { l.name = text; return nil }}
-	from := linkfields.Field{Name: "from", Text: func() string { return l.from },
-		Set: func(text string) (err error) { l.from, err = parseWord(text, "now", "first"); return err }}
-	return slices.Concat([]linkfields.Field{name}, linkfields.Of(&l.config), []linkfields.Field{from})
+func (l *Link) fields() []linkfields.Field {
+	name := linkfields.Field{Name: "name", Text: func() string { return l.Name },
+		Set: func(text string) error { l.Name = text; return nil }}
+	from := linkfields.Field{Name: "from", Text: func() string { return l.From },
+		Set: func(text string) (err error) { l.From, err = parseWord(text, "now", "first"); return err }}
+	return slices.Concat([]linkfields.Field{name}, linkfields.Of(&l.Config), []linkfields.Field{from})
 }
 
 // parseLinks reads the list of links. Its errors name file and line.
-func parseLinks(path string, list *yaml.Node) ([]fileLink, error) {
+func parseLinks(path string, list *yaml.Node) ([]Link, error) {
 	if isNull(list) {
 		return nil, nil
 	}
 	if list.Kind != yaml.SequenceNode {
 		return nil, fmt.Errorf("%s:%d: %s is not a list", path, list.Line, linksKey)
 	}
-	var links []fileLink
+	var links []Link
 	for _, n := range list.Content {
 		l, err := parseLink(path, n)
 		if err != nil {
 			return nil, err
 		}
-		if i := slices.IndexFunc(links, func(other fileLink) bool { return other.name == l.name }); i >= 0 {
-			return nil, fmt.Errorf("%s:%d: link %s appears twice, first at line %d", path, n.Line, l.name, list.Content[i].Line)
+		if i := slices.IndexFunc(links, func(other Link) bool { return other.Name == l.Name }); i >= 0 {
+			return nil, fmt.Errorf("%s:%d: link %s appears twice, first at line %d", path, n.Line, l.Name, list.Content[i].Line)
 		}
 		links = append(links, l)
 	}
 	return links, nil
 }
 
-func parseLink(path string, n *yaml.Node) (l fileLink, err error) {
+func parseLink(path string, n *yaml.Node) (l Link, err error) {
 	if n.Kind != yaml.MappingNode {
 		return l, fmt.Errorf("%s:%d: a link must be lines of KEY: VALUE", path, n.Line)
 	}
@@ -82,16 +82,16 @@ func parseLink(path string, n *yaml.Node) (l fileLink, err error) {
 		}
 	}
 	switch {
-	case l.name == "":
+	case l.Name == "":
 		return l, fmt.Errorf("%s:%d: a link has no name", path, n.Line)
-	case len(l.config.To) == 0:
-		return l, fmt.Errorf("%s:%d: link %s needs the key to: the address of the other cluster", path, n.Line, l.name)
+	case len(l.Config.To) == 0:
+		return l, fmt.Errorf("%s:%d: link %s needs the key to: the address of the other cluster", path, n.Line, l.Name)
 	}
 	return l, nil
 }
 
 // writeLinks writes the list as parseLinks reads it.
-func writeLinks(out *bytes.Buffer, links []fileLink) error {
+func writeLinks(out *bytes.Buffer, links []Link) error {
 	if len(links) > 0 {
 		out.WriteString(linksKey + ":\n")
 	}

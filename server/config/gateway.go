@@ -1,4 +1,4 @@
-package server
+package config
 
 import "github.com/edri-io/edri/internal/base/remote"
 

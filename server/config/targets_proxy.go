@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"errors"
@@ -60,8 +60,8 @@ func (p *PushProxy) isDirect(host string) bool {
 	})
 }
 
-// forReceiver returns push.Config.Proxy for a receiver's URL.
-func (p *PushProxy) forReceiver(receiver string, dir secrets.Dir) func() (*url.URL, error) {
+// ForReceiver returns push.Config.Proxy for a receiver's URL.
+func (p *PushProxy) ForReceiver(receiver string, dir secrets.Dir) func() (*url.URL, error) {
 	if u, err := url.Parse(receiver); p.URL == "" || err != nil || p.isDirect(u.Hostname()) {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"fmt"
@@ -6,13 +6,13 @@ import (
 	"github.com/edri-io/edri/internal/base/encryption"
 )
 
-// readBackupKeys returns nil if the node does not encrypt.
-func (c *Config) readBackupKeys() (*encryption.Keys, error) {
+// ReadBackupKeys returns nil if the node does not encrypt.
+func (c *Config) ReadBackupKeys() (*encryption.Keys, error) {
 	if c.BackupKey == "" {
 		return nil, nil
 	}
 	var keys *encryption.Keys
-	text, err := c.secretsDir().Read(c.BackupKey)
+	text, err := c.SecretsDir().Read(c.BackupKey)
 	if err == nil {
 		keys, err = encryption.ParseKeys(text)
 	}

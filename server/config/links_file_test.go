@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"bytes"
@@ -27,12 +27,12 @@ links:
 
 func TestLinksAreReadFromTheFileAndPrintedAgain(t *testing.T) {
 	t.Parallel()
-	want := []fileLink{
-		{name: "hq", from: "first", config: client.LinkConfig{
+	want := []Link{
+		{Name: "hq", From: "first", Config: client.LinkConfig{
 			To: []string{"10.0.0.1", "10.0.0.2:7000"}, Token: "hq.token", Send: []string{"sensor.*", "alarm.raised"}, Receive: []string{"*"},
 			Prefix: "edge/7: ", Rate: 64 << 10, MaxHoldAge: 30 * 24 * time.Hour,
 		}},
-		{name: "7", config: client.LinkConfig{To: []string{"hub.example.org"}, Share: []string{"order.*", "stock.*"}}},
+		{Name: "7", Config: client.LinkConfig{To: []string{"hub.example.org"}, Share: []string{"order.*", "stock.*"}}},
 	}
 	file := linksFile
 	for range 2 {
@@ -40,8 +40,8 @@ func TestLinksAreReadFromTheFileAndPrintedAgain(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v in\n%s", err, file)
 		}
-		if !reflect.DeepEqual(e.links, want) {
-			t.Errorf("got %+v, want %+v from\n%s", e.links, want, file)
+		if !reflect.DeepEqual(e.Links, want) {
+			t.Errorf("got %+v, want %+v from\n%s", e.Links, want, file)
 		}
 		var printed bytes.Buffer
 		if err := e.WriteYAML(&printed); err != nil {

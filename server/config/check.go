@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"cmp"
@@ -44,7 +44,7 @@ func (c *Config) missing() (list []*problem) {
 	}
 	if len(c.Peers) == 0 && len(c.Join) == 0 && c.Replace == "" {
 		list = append(list, wrong("peers", "is needed: the raft address of each node, such as %s=%s for a cluster of one; or join, to join a cluster",
-			cmp.Or(c.NodeID, "n1"), c.raftAddress()))
+			cmp.Or(c.NodeID, "n1"), c.RaftAddress()))
 	}
 	return list
 }
@@ -74,10 +74,10 @@ func (c *Config) checkAddresses() *problem {
 		return wrong("advertise", "is needed, since clients cannot dial the listen address %s", c.Listen)
 	}
 	if c.RaftAdvertise != "" {
-		if err := checkDialAddress(c.RaftAdvertise); err != nil {
+		if err := CheckDialAddress(c.RaftAdvertise); err != nil {
 			return &problem{"raft-advertise", err}
 		}
-	} else if checkDialAddress(c.RaftListen) != nil {
+	} else if CheckDialAddress(c.RaftListen) != nil {
 		return wrong("raft-advertise", "is needed, since nodes cannot dial raft-listen %s", c.RaftListen)
 	}
 	return nil
@@ -97,16 +97,16 @@ func (c *Config) checkPeers() *problem {
 	if i < 0 {
 		return wrong("peers", "has no node %s; add this node, or correct node-id", c.NodeID)
 	}
-	if c.Peers[i].Address != c.raftAddress() && !consensus.HasIdentity(c.DataDir) {
+	if c.Peers[i].Address != c.RaftAddress() && !consensus.HasIdentity(c.DataDir) {
 		return wrong("peers", "has %s at %s, but this node is reached at %s (raft-advertise, else raft-listen)",
-			c.NodeID, c.Peers[i].Address, c.raftAddress())
+			c.NodeID, c.Peers[i].Address, c.RaftAddress())
 	}
 	return nil
 }
 
 // checkCertificates finds settings of certificates that do not go together.
 func (c *Config) checkCertificates() *problem {
-	if !c.secured() {
+	if !c.Secured() {
 		return nil
 	}
 	given := []struct{ setting, value string }{
@@ -126,7 +126,7 @@ func (c *Config) checkCertificates() *problem {
 
 // checkExposure keeps a node without TLS to its own machine, unless told.
 func (c *Config) checkExposure() *problem {
-	if c.Insecure || c.secured() {
+	if c.Insecure || c.Secured() {
 		return nil
 	}
 	const advice = "is not on the loopback interface, and without TLS anyone who reaches it can read, write and " +

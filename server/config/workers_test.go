@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"bytes"
@@ -139,7 +139,7 @@ func TestTheGuideHasEveryKeyOfAWorker(t *testing.T) {
 	t.Parallel()
 	var documented []string
 	for page, title := range map[string]string{"reference/configuration.md": "Workers", "guides/delivery/subscriptions.md": "Settings"} {
-		manual, err := guide.Text("../docs/" + page)
+		manual, err := guide.Text("../../docs/" + page)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ import (
 type file struct {
 	settings map[string]given
 	workers  []Worker
-	links    []fileLink
+	links    []Link
 }
 
 // workersKey has no flag and no variable.

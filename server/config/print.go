@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"bytes"
@@ -35,7 +35,7 @@ func (e *Effective) WriteYAML(w io.Writer) error {
 	if err := writeWorkers(&out, e.Workers); err != nil {
 		return fmt.Errorf("write %s: %w", workersKey, err)
 	}
-	if err := writeLinks(&out, e.links); err != nil {
+	if err := writeLinks(&out, e.Links); err != nil {
 		return fmt.Errorf("write %s: %w", linksKey, err)
 	}
 	if _, err := w.Write(out.Bytes()); err != nil {

@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"errors"
@@ -98,7 +98,7 @@ func read(src Sources) (*Effective, error) {
 			return nil, err
 		}
 	}
-	e.Workers, e.links = inFile.workers, inFile.links
+	e.Workers, e.Links = inFile.workers, inFile.links
 	for name := range src.Flags {
 		if !isSetting(name) {
 			return nil, fmt.Errorf("flag --%s is not a setting", name)
@@ -133,7 +133,7 @@ func (src Sources) find(s Setting, inFile map[string]given) given {
 	if v, ok := src.Flags[s.Name]; ok {
 		return given{v, "flag --" + s.Name}
 	}
-	if v, _ := src.LookupEnv(s.Env()); v != "" && !(s.Name == tlsSetting && isClients(v)) {
+	if v, _ := src.LookupEnv(s.Env()); v != "" && !(s.Name == tlsSetting && IsClients(v)) {
 		return given{v, "env " + s.Env()}
 	}
 	if g, ok := inFile[s.Name]; ok {
@@ -148,8 +148,8 @@ func (src Sources) find(s Setting, inFile map[string]given) given {
 // tlsSetting shares its variable with the command line.
 const tlsSetting = "tls"
 
-// isClients reports whether a folder of certificates is a client's, and so not meant for a node.
-func isClients(dir string) bool {
+// IsClients reports whether a folder of certificates is a client's, and so not meant for a node.
+func IsClients(dir string) bool {
 	files, err := pki.In(dir)
 	return err == nil && files == pki.FilesOf(dir, pki.Client)
 }

@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"errors"
@@ -12,17 +12,17 @@ import (
 	"github.com/edri-io/edri/internal/base/secrets"
 )
 
-// openArchive calls nothing, so a node starts while its archive is away.
-func (c *Config) openArchive() (consensus.ArchiveConfig, error) {
+// OpenArchive calls nothing, so a node starts while its archive is away.
+func (c *Config) OpenArchive() (consensus.ArchiveConfig, error) {
 	if c.Archive == "" {
 		return consensus.ArchiveConfig{}, nil
 	}
-	store, err := objects.OpenExisting(c.Archive, objects.WithSecret(c.secretsDir(), c.ArchiveSecret))
+	store, err := objects.OpenExisting(c.Archive, objects.WithSecret(c.SecretsDir(), c.ArchiveSecret))
 	return consensus.ArchiveConfig{Store: store, Place: c.Archive, Lag: c.ArchiveLag, CheckBudget: c.ArchiveCheckBudget,
 		MustFinish: c.ArchiveMustFinish}, err
 }
 
-func (c *Config) logArchiveEndpoint(logger *slog.Logger) {
+func (c *Config) LogArchiveEndpoint(logger *slog.Logger) {
 	if endpoint := objects.Endpoint(c.Archive, objects.S3Config{}); endpoint != "" {
 		logger.Info("the archive is in a bucket", "endpoint", endpoint)
 	}
@@ -39,7 +39,7 @@ func (c *Config) checkArchive() *problem {
 	if encryption.IsKey(c.BackupKey) {
 		return wrong("backup-key", "must be the name of a file in the secrets directory, and not the key itself")
 	}
-	_, err := c.openArchive()
+	_, err := c.OpenArchive()
 	switch {
 	case errors.Is(err, objects.ErrNoCredentials):
 		return wrong("archive-secret", "is needed for a bucket: a file in the secrets folder with the keys, or aws for the machine's role")

@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"fmt"
@@ -174,7 +174,7 @@ func parsePeers(s string) ([]Peer, error) {
 		if err := checkNodeID(id); err != nil {
 			return nil, err
 		}
-		if err := checkDialAddress(address); err != nil {
+		if err := CheckDialAddress(address); err != nil {
 			return nil, fmt.Errorf("node %s: %w", id, err)
 		}
 		for _, p := range peers {
@@ -191,8 +191,8 @@ func parsePeers(s string) ([]Peer, error) {
 	return peers, nil
 }
 
-// parseHosts reads names of hosts, without ports, or a star.
-func parseHosts(s string) ([]string, error) {
+// parseHostnames reads names of hosts, without ports, or a star.
+func parseHostnames(s string) ([]string, error) {
 	var names []string
 	for name := range strings.SplitSeq(s, ",") {
 		name = strings.TrimSpace(name)

@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"log/slog"
@@ -35,7 +35,7 @@ func TestANodeLogsItsEndpointAndWarnsOfAnotherInTheEnvironment(t *testing.T) {
 	t.Setenv("AWS_ENDPOINT_URL_S3", "http://127.0.0.1:1")
 	var log strings.Builder
 	cfg := Config{Archive: "s3://backup"}
-	cfg.logArchiveEndpoint(slog.New(slog.NewTextHandler(&log, nil)))
+	cfg.LogArchiveEndpoint(slog.New(slog.NewTextHandler(&log, nil)))
 	if !regexp.MustCompile(`endpoint=https://s3.amazonaws.com\n.*WARN.*http://127.0.0.1:1`).MatchString(log.String()) {
 		t.Errorf("the log is %s", &log)
 	}

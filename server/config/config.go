@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"cmp"
@@ -83,9 +83,9 @@ type Config struct {
 	PushAllow []netip.Prefix // loopback and link-local networks to which pushes may go
 	PushProxy PushProxy      // the HTTP proxy for pushes
 
-	Gateway Gateway    // the gateway that runs inside the node
-	Workers []Worker   // only in the file, under "workers"
-	links   []fileLink // only in the file
+	Gateway Gateway  // the gateway that runs inside the node
+	Workers []Worker // only in the file, under "workers"
+	Links   []Link   // only in the file
 }
 
 // Gateway is a web application that the node serves.
@@ -121,37 +121,37 @@ func (c Config) APIURL() string {
 	if isURL(address) {
 		return address
 	}
-	return c.scheme() + "://" + address
+	return c.Scheme() + "://" + address
 }
 
-// scheme is that of the API's URL. While a cluster moves to TLS, clients that have it call
+// Scheme is that of the API's URL. While a cluster moves to TLS, clients that have it call
 // each node by https, whatever its URL says.
-func (c Config) scheme() string {
-	if c.secured() && !c.Insecure {
+func (c Config) Scheme() string {
+	if c.Secured() && !c.Insecure {
 		return "https"
 	}
 	return "http"
 }
 
-// secured reports whether the node has certificates.
-func (c Config) secured() bool {
+// Secured reports whether the node has certificates.
+func (c Config) Secured() bool {
 	return c.TLS != "" || c.APICerts != CertFiles{} || c.PeerCerts != CertFiles{}
 }
 
-// raftAddress is where peers dial.
-func (c Config) raftAddress() string {
+// RaftAddress is where peers dial.
+func (c Config) RaftAddress() string {
 	return cmp.Or(c.RaftAdvertise, c.RaftListen)
 }
 
-// secretsDir returns the directory of this node's secrets.
-func (c Config) secretsDir() secrets.Dir {
+// SecretsDir returns the directory of this node's secrets.
+func (c Config) SecretsDir() secrets.Dir {
 	return secrets.Dir(cmp.Or(c.Secrets, filepath.Join(c.DataDir, secrets.Folder)))
 }
 
-// bootstrapDelay returns consensus.Config.BootstrapDelay. A leader calls a silent member at least every two seconds. A
+// BootstrapDelay returns consensus.Config.BootstrapDelay. A leader calls a silent member at least every two seconds. A
 // node that no other machine can reach starts at once, because development and tests create such nodes often.
-func (c *Config) bootstrapDelay() time.Duration {
-	host, _, _ := net.SplitHostPort(c.raftAddress())
+func (c *Config) BootstrapDelay() time.Duration {
+	host, _, _ := net.SplitHostPort(c.RaftAddress())
 	if host == "localhost" || net.ParseIP(host).IsLoopback() {
 		return 0
 	}
