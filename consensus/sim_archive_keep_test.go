@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 )
 
 func (c *archivedCluster) archiveStatus() consensus.ArchiveStatus {
@@ -182,8 +182,8 @@ func TestANewSiteNeverTakesTheArchiveOfItsSource(t *testing.T) {
 		c.beginWithSegments()
 		site := &archivedCluster{simCluster: newSimCluster(c.T), folder: c.folder}
 		site.names, site.tune = c.names, c.tune
-		_, err := server.Restore(c.Context(), server.RestoreOptions{
-			Archive: server.ArchiveOptions{Place: c.place}, NewSite: true,
+		_, err := backups.Restore(c.Context(), backups.RestoreOptions{
+			Archive: backups.ArchiveOptions{Place: c.place}, NewSite: true,
 			DataDir: filepath.Join(site.dir, "n1"), NodeID: "n1", RaftAdvertise: "127.0.0.1:1",
 		})
 		c.check(err)

@@ -24,7 +24,7 @@ import (
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/machines"
 )
 
@@ -192,8 +192,8 @@ func (c *archivedCluster) restoreTo(position int) *simCluster {
 	c.Helper()
 	r := newSimCluster(c.T)
 	r.names, r.tune = []string{"n1"}, c.addMachines
-	info, err := server.Restore(c.Context(), server.RestoreOptions{
-		Archive: server.ArchiveOptions{Place: c.place}, AtPosition: event.Position(position), KeyFile: c.keyFile,
+	info, err := backups.Restore(c.Context(), backups.RestoreOptions{
+		Archive: backups.ArchiveOptions{Place: c.place}, AtPosition: event.Position(position), KeyFile: c.keyFile,
 		DataDir: filepath.Join(r.dir, "n1"), NodeID: "n1", RaftAdvertise: "127.0.0.1:1",
 	})
 	c.check(err)

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -76,7 +77,7 @@ func backupIsRestored(t *testing.T, dir string) {
 	if err := os.WriteFile(file, gunzip(t, dir+"/backup.edri.gz"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Restore(t.Context(), RestoreOptions{Path: file, DataDir: cfg.DataDir, NodeID: cfg.NodeID, RaftAdvertise: cfg.RaftListen}); err != nil {
+	if _, err := backups.Restore(t.Context(), backups.RestoreOptions{Path: file, DataDir: cfg.DataDir, NodeID: cfg.NodeID, RaftAdvertise: cfg.RaftListen}); err != nil {
 		t.Fatal(err)
 	}
 	s := start(t, cfg)
@@ -96,7 +97,7 @@ func TestWaitersOfAPausedCopyAreToldWhy(t *testing.T) {
 	if err := os.WriteFile(file, gunzip(t, "testdata/f55ea19/backup.edri.gz"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Restore(t.Context(), RestoreOptions{Path: file, DataDir: cfg.DataDir, NodeID: cfg.NodeID, RaftAdvertise: cfg.RaftListen, Paused: true}); err != nil {
+	if _, err := backups.Restore(t.Context(), backups.RestoreOptions{Path: file, DataDir: cfg.DataDir, NodeID: cfg.NodeID, RaftAdvertise: cfg.RaftListen, Paused: true}); err != nil {
 		t.Fatal(err)
 	}
 	s := start(t, cfg)

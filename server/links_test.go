@@ -20,6 +20,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/config"
 )
 
@@ -410,7 +411,7 @@ func restored(t *testing.T, backup, listen string) *linked {
 	t.Helper()
 	cfg := single(t)
 	cfg.Listen = listen
-	must[RestoreInfo](t)(Restore(t.Context(), RestoreOptions{Path: backup, DataDir: cfg.DataDir, NodeID: cfg.NodeID, RaftAdvertise: cfg.RaftListen}))
+	must[backups.RestoreInfo](t)(backups.Restore(t.Context(), backups.RestoreOptions{Path: backup, DataDir: cfg.DataDir, NodeID: cfg.NodeID, RaftAdvertise: cfg.RaftListen}))
 	return newLinked(t, cfg)
 }
 

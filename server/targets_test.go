@@ -20,6 +20,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/workflows"
 )
@@ -249,7 +250,7 @@ func TestGonePausesAPushAndSoDoesARestore(t *testing.T) {
 	if err := os.MkdirAll(string(cfg.SecretsDir()), 0o700); err != nil { // an operator has put the secrets there first
 		t.Fatal(err)
 	}
-	must[RestoreInfo](t)(Restore(g.ctx, RestoreOptions{Path: file.Name(), DataDir: cfg.DataDir, NodeID: cfg.NodeID, RaftAdvertise: cfg.RaftListen}))
+	must[backups.RestoreInfo](t)(backups.Restore(g.ctx, backups.RestoreOptions{Path: file.Name(), DataDir: cfg.DataDir, NodeID: cfg.NodeID, RaftAdvertise: cfg.RaftListen}))
 	restored := &gate{T: t, running: start(t, cfg), ctx: g.ctx, tokens: g.tokens}
 	restored.admin = restored.as(access.Admin)
 	restored.emit("order.placed", "2")

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/pki"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 )
 
 // Exit codes.
@@ -46,9 +46,9 @@ func exitCode(ctx context.Context, err error) int {
 	switch {
 	case errors.Is(err, app.ErrUnhealthy):
 		return exitAlarm
-	case errors.Is(err, server.ErrDamaged):
+	case errors.Is(err, backups.ErrDamaged):
 		return exitDamage
-	case errors.Is(err, server.ErrExists), errors.Is(err, server.ErrNotEmpty), errors.Is(err, pki.ErrExists):
+	case errors.Is(err, backups.ErrExists), errors.Is(err, backups.ErrNotEmpty), errors.Is(err, pki.ErrExists):
 		return exitConflict
 	}
 	switch event.CodeOf(err) {

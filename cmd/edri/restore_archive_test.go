@@ -20,7 +20,7 @@ import (
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/internal/format/archive"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 )
 
 var saveArchive = flag.Bool("save-archive", false, "write the archive of the open feature level into testdata/archives")
@@ -133,7 +133,7 @@ func TestTheArchiveOfEachLevelRestores(t *testing.T) {
 	t.Parallel()
 	for level := uint32(feature.Archive); level <= feature.Newest; level++ {
 		r, place := emptyMachine(t), goldenArchive(t, level)
-		verified, err := server.VerifyArchive(t.Context(), server.VerifyArchiveOptions{Archive: server.ArchiveOptions{Place: place}})
+		verified, err := backups.VerifyArchive(t.Context(), backups.VerifyArchiveOptions{Archive: backups.ArchiveOptions{Place: place}})
 		if err != nil || verified.Restored.Hashes == 0 {
 			t.Fatalf("level %d: %v, %+v; see this test's comment", level, err, verified)
 		}
@@ -192,8 +192,8 @@ func TestACrashWhileRestoringAnArchiveLeavesTheMarker(t *testing.T) {
 	for crashAt := int32(1); ; crashAt += 3 {
 		dir := t.TempDir()
 		var steps atomic.Int32
-		_, err := server.Restore(t.Context(), server.RestoreOptions{
-			Archive: server.ArchiveOptions{Place: place}, DataDir: dir, NodeID: "n1", RaftAdvertise: "127.0.0.1:1",
+		_, err := backups.Restore(t.Context(), backups.RestoreOptions{
+			Archive: backups.ArchiveOptions{Place: place}, DataDir: dir, NodeID: "n1", RaftAdvertise: "127.0.0.1:1",
 			Seam: func(s fault.Step) error {
 				if strings.Contains(s.Path, "data-000001") && steps.Add(1) >= crashAt {
 					return errors.New("the process has ended")

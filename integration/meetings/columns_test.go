@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 )
 
 const (
@@ -48,7 +48,7 @@ var columns = []column{
 		check(s.Archive().Resume(s.ctx)) // an earlier column may have restored the site
 		s.awaitArchive()
 		s.interrupt()
-		restore := s.saveAs(server.RestoreOptions{Archive: server.ArchiveOptions{Place: s.archive}, AtTime: s.now()})
+		restore := s.saveAs(backups.RestoreOptions{Archive: backups.ArchiveOptions{Place: s.archive}, AtTime: s.now()})
 		s.goOn("lost")
 		s.stopProgram()
 		s.awaitArchive()

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/config"
 )
 
@@ -85,11 +86,11 @@ func (n *node) awaitArchive() {
 	n.await("the uploads", func() bool { return must(n.Archive().Status(n.ctx, true)).ArchivedUntil.After(now) })
 }
 
-func (w *world) restoreNode(from server.RestoreOptions) *node {
+func (w *world) restoreNode(from backups.RestoreOptions) *node {
 	n := w.newNode()
 	n.archive = cmp.Or(from.Archive.Place, n.archive)
 	from.DataDir, from.NodeID, from.RaftAdvertise, from.Logger = n.dir, "n1", n.raft, quiet
-	must(server.Restore(w.ctx, from))
+	must(backups.Restore(w.ctx, from))
 	return n
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 )
 
 // A piece is ordered in the stream orders. Whoever books it commits a receipt.
@@ -170,11 +170,11 @@ func (s *site) notice(p *piece) string {
 
 // save takes a backup, and returns a function that makes a site of it.
 func (s *site) save() (restore func() *site) {
-	return s.saveAs(server.RestoreOptions{Path: s.backUp()})
+	return s.saveAs(backups.RestoreOptions{Path: s.backUp()})
 }
 
 // saveAs notes the site's open work, and returns a function that restores the site.
-func (s *site) saveAs(from server.RestoreOptions) (restore func() *site) {
+func (s *site) saveAs(from backups.RestoreOptions) (restore func() *site) {
 	open := slices.Clone(s.open)
 	values := slices.Clone(s.values)
 	received := slices.Clone(s.received)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/virtual"
 	"github.com/edri-io/edri/workflows"
 )
@@ -50,7 +50,7 @@ func (s *site) restore(file string) {
 	s.check(err)
 	path := filepath.Join(s.t.TempDir(), "backup.edri")
 	s.check(os.WriteFile(path, backup, 0o600))
-	_, err = server.Restore(s.ctx, server.RestoreOptions{Path: path, DataDir: s.dir, NodeID: nodeID, RaftAdvertise: s.raft})
+	_, err = backups.Restore(s.ctx, backups.RestoreOptions{Path: path, DataDir: s.dir, NodeID: nodeID, RaftAdvertise: s.raft})
 	s.check(err)
 	s.startNode(virtual.At(z.ModTime))
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/servertest"
 )
 
@@ -117,7 +117,7 @@ func TestAFileGoesOnOnlyIfARestoreHasKeptItsEvents(t *testing.T) {
 	f.want(model("paid"), "3")
 
 	dir, raft := t.TempDir(), must(freeport.Address())
-	must(server.Restore(t.Context(), server.RestoreOptions{Path: backup.Name(), DataDir: dir, NodeID: "n1", RaftAdvertise: raft}))
+	must(backups.Restore(t.Context(), backups.RestoreOptions{Path: backup.Name(), DataDir: dir, NodeID: "n1", RaftAdvertise: raft}))
 	restored := servertest.Node(t, map[string]string{"data-dir": dir, "peers": "n1=" + raft, "raft-listen": raft})
 	f.connect(restored, lost)
 	f.add("a", "paid", "10")

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 )
 
 func TestVerifyComparesTheArchiveWithTheCluster(t *testing.T) {
@@ -25,9 +25,9 @@ func TestVerifyComparesTheArchiveWithTheCluster(t *testing.T) {
 		"failing uploads":   {client.ArchiveStatus{State: "writing", Lag: time.Hour, Problems: problems}, app.ErrUnhealthy},
 		"a write in flight": {client.ArchiveStatus{State: "writing", ArchivedUntil: end.Add(1)}, nil},
 		"taken over":        {client.ArchiveStatus{State: "stopped"}, app.ErrUnhealthy},
-		"a lost end":        {client.ArchiveStatus{State: "writing", ArchivedUntil: end.Add(1), Problems: problems}, server.ErrDamaged},
+		"a lost end":        {client.ArchiveStatus{State: "writing", ArchivedUntil: end.Add(1), Problems: problems}, backups.ErrDamaged},
 	} {
-		verified := server.VerifiedArchive{Restored: &server.Replayed{Position: 7}}
+		verified := backups.VerifiedArchive{Restored: &backups.Replayed{Position: 7}}
 		err := compareWithCluster(&verified, &liveArchive{test.status, client.Status{LastPosition: 8, LastStamp: end.Add(1)}})
 		if !errors.Is(err, test.want) || (err == nil) != (verified.Problems == nil) {
 			t.Errorf("%s: got %v and %q, want %v", name, err, verified.Problems, test.want)

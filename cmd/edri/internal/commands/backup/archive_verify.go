@@ -12,12 +12,12 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/config"
 )
 
 func archiveVerifyCommand(a *app.App) *cobra.Command {
-	var options server.VerifyArchiveOptions
+	var options backups.VerifyArchiveOptions
 	var quiet bool
 	cmd := &cobra.Command{
 		Use:   "verify",
@@ -43,7 +43,7 @@ longer reach the archive.`,
 	return cmd
 }
 
-func verifyArchive(ctx context.Context, a *app.App, options server.VerifyArchiveOptions, quiet bool) error {
+func verifyArchive(ctx context.Context, a *app.App, options backups.VerifyArchiveOptions, quiet bool) error {
 	var live *liveArchive
 	if options.Archive.Place == "" {
 		var err error
@@ -55,7 +55,7 @@ func verifyArchive(ctx context.Context, a *app.App, options server.VerifyArchive
 	noteEndpoint(a, options.Archive.Place, quiet)
 	p := newByteProgress(a.Stderr, quiet)
 	options.Progress = func(bytes int) { p.received.Add(int64(bytes)) }
-	verified, err := server.VerifyArchive(ctx, options)
+	verified, err := backups.VerifyArchive(ctx, options)
 	p.stop()
 	if errors.Is(err, config.ErrConfig) {
 		return cli.Usagef("%w", err)
@@ -76,7 +76,7 @@ type liveArchive struct {
 }
 
 // compareWithCluster adds the problems that sound objects cannot show. The status is from before the check.
-func compareWithCluster(v *server.VerifiedArchive, status *liveArchive) error {
+func compareWithCluster(v *backups.VerifiedArchive, status *liveArchive) error {
 	reach := fmt.Sprintf("The last position within reach is %d", v.Restored.Position)
 	// A write in flight can look uploaded, and a problem can be mended already. So a loss needs both signs.
 	uploaded := !status.node.LastStamp.After(status.ArchivedUntil)
@@ -86,14 +86,14 @@ func compareWithCluster(v *server.VerifiedArchive, status *liveArchive) error {
 		return app.ErrUnhealthy
 	case len(status.Problems) > 0 && uploaded && v.Restored.Position < status.node.LastPosition:
 		v.Problems = []string{fmt.Sprintf("the newest objects are missing: the cluster has uploaded position %d. %s", status.node.LastPosition, reach)}
-		return fmt.Errorf("verify the archive: %w", server.ErrDamaged)
+		return fmt.Errorf("verify the archive: %w", backups.ErrDamaged)
 	}
 	return nil
 }
 
 // askForArchive asks the cluster for the place of its archive, and for its newest epoch there.
 // It returns the cluster's report, or nil if the user has chosen the epoch.
-func askForArchive(ctx context.Context, a *app.App, o *server.ArchiveOptions) (*liveArchive, error) {
+func askForArchive(ctx context.Context, a *app.App, o *backups.ArchiveOptions) (*liveArchive, error) {
 	c, err := a.Connect(a.Timeout)
 	if err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func askForArchive(ctx context.Context, a *app.App, o *server.ArchiveOptions) (*
 	return &liveArchive{status, node}, nil
 }
 
-func writeVerifiedArchive(a *app.App, v server.VerifiedArchive) error {
+func writeVerifiedArchive(a *app.App, v backups.VerifiedArchive) error {
 	if a.Output != output.Text {
 		return a.WriteJSON(v)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/explain"
 )
@@ -107,7 +107,7 @@ func backup(ctx context.Context, a *app.App, path string, f backupFlags) error {
 	}
 	defer c.Close()
 	p := newByteProgress(a.Stderr, f.quiet)
-	info, err := server.TakeBackup(ctx, c, server.BackupOptions{
+	info, err := backups.Take(ctx, c, backups.Options{
 		Path: path, Since: f.since, Rate: rate, Stale: f.stale, KeyFile: f.keyFile,
 		Progress: func(received, checked int64) { p.received.Store(received); p.checked.Store(checked) },
 	})
@@ -126,7 +126,7 @@ func verifyBackups(ctx context.Context, a *app.App, paths []string, f backupFlag
 	var failed error
 	for _, path := range paths {
 		p := newByteProgress(a.Stderr, f.quiet)
-		info, err := server.VerifyBackup(ctx, path, server.VerifyOptions{Rate: rate, KeyFile: f.keyFile, Progress: p.checked.Store})
+		info, err := backups.Verify(ctx, path, backups.VerifyOptions{Rate: rate, KeyFile: f.keyFile, Progress: p.checked.Store})
 		p.stop()
 		if err != nil && info.ID == "" {
 			return err
@@ -143,13 +143,13 @@ func verifyBackups(ctx context.Context, a *app.App, paths []string, f backupFlag
 
 // backupOutput is a backup as JSON.
 type backupOutput struct {
-	server.BackupInfo
-	Sound   bool            `json:"sound"`
-	Damaged []server.Damage `json:"damaged,omitempty"`
+	backups.Info
+	Sound   bool             `json:"sound"`
+	Damaged []backups.Damage `json:"damaged,omitempty"`
 }
 
 // writeBackup shows a backup that was checked, with the result.
-func writeBackup(a *app.App, info server.BackupInfo, found error) error {
+func writeBackup(a *app.App, info backups.Info, found error) error {
 	if a.Output != output.Text {
 		return a.WriteJSON(backupOutput{info, found == nil, damagedParts(found)})
 	}
@@ -173,8 +173,8 @@ func writeBackup(a *app.App, info server.BackupInfo, found error) error {
 }
 
 // damagedParts are the parts that an error names as damaged.
-func damagedParts(err error) []server.Damage {
-	if damage, ok := errors.AsType[*server.DamageError](err); ok {
+func damagedParts(err error) []backups.Damage {
+	if damage, ok := errors.AsType[*backups.DamageError](err); ok {
 		return damage.Parts
 	}
 	return nil

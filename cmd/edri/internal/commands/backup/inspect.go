@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -44,8 +44,8 @@ to disk. A node that was killed recovers later writes from its Raft log when it 
 }
 
 func inspect(ctx context.Context, a *app.App, path, keyFile string) error {
-	i, err := server.InspectWithKey(ctx, path, keyFile)
-	if err != nil && !errors.Is(err, server.ErrDamaged) || i.Kind == "" {
+	i, err := backups.InspectWithKey(ctx, path, keyFile)
+	if err != nil && !errors.Is(err, backups.ErrDamaged) || i.Kind == "" {
 		return err
 	}
 	stateUnknown := !i.Sound && i.Index == 0 && i.Last == 0
@@ -92,7 +92,7 @@ func inspect(ctx context.Context, a *app.App, path, keyFile string) error {
 }
 
 // intactEvents returns the range and the number of the events in the segments that are not damaged.
-func intactEvents(segments []server.InspectedSegment) (first, last event.Position, count uint64) {
+func intactEvents(segments []backups.InspectedSegment) (first, last event.Position, count uint64) {
 	for _, s := range segments {
 		if s.Note == "damaged" || s.Last < s.First {
 			continue
@@ -107,7 +107,7 @@ func intactEvents(segments []server.InspectedSegment) (first, last event.Positio
 }
 
 // writeUnknownState writes the lines that normally come from the state. Zeros would suggest that the node has no data.
-func writeUnknownState(table io.Writer, i server.Inspection) {
+func writeUnknownState(table io.Writer, i backups.Inspection) {
 	positions := "unknown"
 	if i.Events > 0 {
 		positions = fmt.Sprintf("%d to %d, %s in intact files", i.First, i.Last, event.FormatCount(i.Events, "event"))
@@ -126,7 +126,7 @@ func tablesLine(rows map[string]int) string {
 	return strings.Join(parts, ", ") + " rows"
 }
 
-func writeSegments(a *app.App, segments []server.InspectedSegment) error {
+func writeSegments(a *app.App, segments []backups.InspectedSegment) error {
 	if len(segments) == 0 {
 		return nil
 	}

@@ -11,13 +11,13 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/explain"
 )
 
 type restoreFlags struct {
-	options server.RestoreOptions
+	options backups.RestoreOptions
 	at      string
 	quiet   bool
 }
@@ -95,7 +95,7 @@ func restore(ctx context.Context, a *app.App, f restoreFlags) error {
 	f.options.Logger = a.Logger()
 	f.options.Progress = func(written, _ int64) { p.received.Store(written) }
 	warning := ownerWarning(f.options.DataDir) // before the restore makes the folder
-	info, err := server.Restore(ctx, f.options)
+	info, err := backups.Restore(ctx, f.options)
 	p.stop()
 	if errors.Is(err, config.ErrConfig) {
 		return cli.Usagef("%w", err)

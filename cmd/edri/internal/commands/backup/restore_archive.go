@@ -15,11 +15,11 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/explain"
 )
 
-func archiveFlags(cmd *cobra.Command, o *server.ArchiveOptions) {
+func archiveFlags(cmd *cobra.Command, o *backups.ArchiveOptions) {
 	flags := cmd.Flags()
 	flags.StringVar(&o.Place, "archive", "", "the archive: a directory, or s3://BUCKET/PREFIX?endpoint=URL")
 	flags.StringVar(&o.SecretFile, "archive-secret", "", "a file with the bucket's keys, or 'aws' for this machine's role (default: the AWS_ variables)")
@@ -70,7 +70,7 @@ func parseZonedTime(flag, s string, now time.Time) (time.Time, error) {
 }
 
 // writeReplayed writes two rows of a table.
-func writeReplayed(table io.Writer, r *server.Replayed) {
+func writeReplayed(table io.Writer, r *backups.Replayed) {
 	fmt.Fprintf(table, "as of\t%s, position %d\n", r.Time.Format(time.RFC3339Nano), r.Position)
 	fmt.Fprintf(table, "replayed\t%d events after the base, %d state hashes agree\n", r.Events, r.Hashes)
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/internal/base/shell"
-	"github.com/edri-io/edri/server"
+	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -44,7 +44,7 @@ Programs may hold positions and revisions that now mean other events:
 )
 
 // restoreNotes says what a person must know and do after a restore.
-func restoreNotes(info server.RestoreInfo) string {
+func restoreNotes(info backups.RestoreInfo) string {
 	var b strings.Builder
 	if !info.Paused {
 		b.WriteString(restoreGoesOn)

@@ -1,4 +1,4 @@
-package server
+package backups
 
 import (
 	"bytes"
@@ -25,8 +25,8 @@ import (
 // the damaged part.
 var ErrDamaged = store.ErrCorrupt
 
-// BackupInfo is a backup's description of itself.
-type BackupInfo struct {
+// Info is a backup's description of itself.
+type Info struct {
 	Path    string         `json:"path"`
 	ID      string         `json:"id"`
 	Created time.Time      `json:"created"`
@@ -43,8 +43,8 @@ type BackupInfo struct {
 	Since []string `json:"since,omitempty"`
 }
 
-func newBackupInfo(f *backup.File) BackupInfo {
-	info := BackupInfo{
+func newBackupInfo(f *backup.File) Info {
+	info := Info{
 		Path: f.Path(), ID: f.ID, Created: f.Created, Node: f.Node, Epoch: f.Epoch,
 		Index: f.Index, First: f.First, Last: f.Last, Bytes: f.Size(), Segments: len(f.Segments),
 	}
@@ -59,8 +59,8 @@ func newBackupInfo(f *backup.File) BackupInfo {
 	return info
 }
 
-// BackupOptions are the arguments of TakeBackup.
-type BackupOptions struct {
+// Options are the arguments of TakeBackup.
+type Options struct {
 	Path  string // of the file, which must not exist
 	Since string // path of the backup that this one adds to; empty: none
 	Rate  int64  // bytes read per second; 0: no limit
@@ -74,23 +74,23 @@ type BackupOptions struct {
 // ErrExists says that the target file already exists.
 var ErrExists = errors.New("exists already")
 
-// TakeBackup fetches a backup from a node and saves it at o.Path. It writes a temporary file, syncs
+// Take fetches a backup from a node and saves it at o.Path. It writes a temporary file, syncs
 // it, checks it and then renames it. So the path has either a complete backup or no file.
-func TakeBackup(ctx context.Context, c *client.Client, o BackupOptions) (BackupInfo, error) {
+func Take(ctx context.Context, c *client.Client, o Options) (Info, error) {
 	if _, err := os.Lstat(o.Path); !errors.Is(err, os.ErrNotExist) {
 		if err == nil {
 			err = ErrExists
 		}
-		return BackupInfo{}, fmt.Errorf("back up to %s: %w", o.Path, err)
+		return Info{}, fmt.Errorf("back up to %s: %w", o.Path, err)
 	}
 	keys, err := encryption.ReadKeys(o.KeyFile)
 	if err != nil {
-		return BackupInfo{}, err
+		return Info{}, err
 	}
 	request := client.BackupOptions{Rate: o.Rate, Stale: o.Stale}
 	if o.Since != "" {
 		if request.Since, err = earlier(o.Since, keys); err != nil {
-			return BackupInfo{}, err
+			return Info{}, err
 		}
 	}
 	temp := store.TempPath(o.Path)
@@ -99,7 +99,7 @@ func TakeBackup(ctx context.Context, c *client.Client, o BackupOptions) (BackupI
 		err = store.Rename(nil, temp, o.Path)
 	}
 	if err != nil {
-		return BackupInfo{}, errors.Join(fmt.Errorf("back up to %s: %w", o.Path, err), removeFile(temp))
+		return Info{}, errors.Join(fmt.Errorf("back up to %s: %w", o.Path, err), removeFile(temp))
 	}
 	info.Path = o.Path
 	return info, nil
@@ -136,10 +136,10 @@ func earlier(path string, keys *encryption.Keys) ([]client.EarlierBackup, error)
 	return all, nil
 }
 
-func receiveBackup(ctx context.Context, c *client.Client, request client.BackupOptions, temp string, o BackupOptions, keys *encryption.Keys) (BackupInfo, error) {
+func receiveBackup(ctx context.Context, c *client.Client, request client.BackupOptions, temp string, o Options, keys *encryption.Keys) (Info, error) {
 	file, err := os.OpenFile(temp, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
-		return BackupInfo{}, err
+		return Info{}, err
 	}
 	var received int64
 	err = c.Backup(ctx, request, func() (io.Writer, error) {
@@ -164,12 +164,12 @@ func receiveBackup(ctx context.Context, c *client.Client, request client.BackupO
 		err = file.Sync()
 	}
 	if err := errors.Join(err, file.Close()); err != nil {
-		return BackupInfo{}, err
+		return Info{}, err
 	}
-	return verifyBackup(ctx, temp, keys, VerifyOptions{Rate: o.Rate, Progress: func(n int64) { o.report(received, n) }})
+	return verifyFile(ctx, temp, keys, VerifyOptions{Rate: o.Rate, Progress: func(n int64) { o.report(received, n) }})
 }
 
-func (o *BackupOptions) report(received, checked int64) {
+func (o *Options) report(received, checked int64) {
 	if o.Progress != nil {
 		o.Progress(received, checked)
 	}
@@ -211,20 +211,20 @@ func (e *DamageError) Error() string {
 // Is makes errors.Is(err, ErrDamaged) true.
 func (e *DamageError) Is(target error) bool { return target == ErrDamaged }
 
-// VerifyBackup reads and checks a whole backup. It does not check the earlier backups that this one
+// Verify reads and checks a whole backup. It does not check the earlier backups that this one
 // needs. If it finds damage, it returns a *DamageError together with the info.
-func VerifyBackup(ctx context.Context, path string, o VerifyOptions) (BackupInfo, error) {
+func Verify(ctx context.Context, path string, o VerifyOptions) (Info, error) {
 	keys, err := encryption.ReadKeys(o.KeyFile)
 	if err != nil {
-		return BackupInfo{}, err
+		return Info{}, err
 	}
-	return verifyBackup(ctx, path, keys, o)
+	return verifyFile(ctx, path, keys, o)
 }
 
-func verifyBackup(ctx context.Context, path string, keys *encryption.Keys, o VerifyOptions) (BackupInfo, error) {
+func verifyFile(ctx context.Context, path string, keys *encryption.Keys, o VerifyOptions) (Info, error) {
 	f, err := backup.OpenWithKeys(path, keys)
 	if err != nil {
-		return BackupInfo{}, err
+		return Info{}, err
 	}
 	defer f.Close()
 	// The context ends the reading; a wait that is cut short needs no telling.
@@ -238,7 +238,7 @@ func verifyBackup(ctx context.Context, path string, keys *encryption.Keys, o Ver
 		_ = p.Wait(n)
 	})
 	if err != nil {
-		return BackupInfo{}, err
+		return Info{}, err
 	}
 	return newBackupInfo(f), damageError(path, damage)
 }
