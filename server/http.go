@@ -38,7 +38,7 @@ func (s *Server) openHTTP(hosts []string) error {
 		Node:        s.node,
 		Router:      s.machines.Router,
 		BackupKeys:  s.backupKeys,
-		TargetError: s.targets.trouble,
+		TargetError: s.targets.Trouble,
 
 		WaitingLinks: connector.Waiting,
 		Keys:         true,

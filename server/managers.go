@@ -64,7 +64,7 @@ func (s *Server) startManagers() (*runningManagers, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background()) // ended by stop
 	r := &runningManagers{stop: cancel, list: list}
-	r.running.Go(func() { s.targets.run(ctx) })
+	r.running.Go(func() { s.targets.Run(ctx) })
 	for _, l := range s.cfg.Links {
 		// The connector clears the alarms whose subjects begin with "link ".
 		r.running.Go(func() { s.runAgain(ctx, "the file's link "+l.Name, func() error { return s.defineLink(ctx, l) }) })

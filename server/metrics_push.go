@@ -1,10 +1,14 @@
 package server
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/edri-io/edri/server/internal/targets"
+)
 
 // pushCollector reports this node's pushes for the subscriptions that one caller may read.
 type pushCollector struct {
-	targets *targets
+	targets *targets.Members
 	hides   func(name string) bool // nil: none
 }
 
@@ -24,7 +28,7 @@ func (c pushCollector) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector. The names of subscriptions are valid labels, since they are UTF-8.
 func (c pushCollector) Collect(ch chan<- prometheus.Metric) {
-	for name, m := range c.targets.all() {
+	for name, m := range c.targets.Pushes() {
 		if m == nil || c.hides != nil && c.hides(name) {
 			continue
 		}
@@ -33,6 +37,6 @@ func (c pushCollector) Collect(ch chan<- prometheus.Metric) {
 		ch <- prometheus.MustNewConstMetric(descPushes, prometheus.CounterValue, float64(s.Failed), name, "failed")
 		ch <- prometheus.MustNewConstMetric(descPushes, prometheus.CounterValue, float64(s.Returned), name, "returned")
 		ch <- prometheus.MustNewConstMetric(descPushSeconds, prometheus.CounterValue, s.Spent.Seconds(), name)
-		ch <- prometheus.MustNewConstMetric(descPushDown, prometheus.GaugeValue, oneIf(c.targets.trouble(name) != ""), name)
+		ch <- prometheus.MustNewConstMetric(descPushDown, prometheus.GaugeValue, oneIf(c.targets.Trouble(name) != ""), name)
 	}
 }

@@ -6,19 +6,18 @@ import (
 	"net/http"
 	"sync"
 
+	gometrics "github.com/armon/go-metrics"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/router/connector"
 	"github.com/edri-io/edri/server/api"
 	"github.com/edri-io/edri/server/host"
+	"github.com/edri-io/edri/server/internal/targets"
 	"github.com/edri-io/edri/server/machines"
-
-	gometrics "github.com/armon/go-metrics"
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-
-	"github.com/edri-io/edri/consensus"
 )
 
 // raftSeries is where Raft's own measurements go. Raft (through
@@ -42,7 +41,7 @@ type metricSources struct {
 	Machines *machines.Set
 	Host     *host.Host
 	Links    *connector.Connector
-	Targets  *targets
+	Targets  *targets.Members
 
 	Version, Revision string // of the binary
 }

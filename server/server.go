@@ -26,6 +26,7 @@ import (
 	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/host"
 	"github.com/edri-io/edri/server/internal/lockouts"
+	"github.com/edri-io/edri/server/internal/targets"
 	"github.com/edri-io/edri/server/machines"
 	"github.com/edri-io/edri/server/virtual"
 )
@@ -90,7 +91,7 @@ type Server struct {
 	backupKeys   *encryption.Keys // nil: the node does not encrypt
 	clients      *connections
 	rights       *rights
-	targets      *targets
+	targets      *targets.Members
 	http         *http.Server
 	serving      atomic.Pointer[http.Server] // http, once it serves
 	requests     atomic.Int64                // whose handlers are running
@@ -159,7 +160,7 @@ func New(cfg config.Config, opts Options) (*Server, error) {
 	s.clients = newConnections(cfg, s.otherMembers, s.tasks.Go, s.logger)
 	s.rights = newRights(s.machines.Access, s.node, s.openLogin(), !cfg.Insecure && !config.IsLoopback(s.cfg.Listen))
 	s.rights.auditor = access.Auditor{Node: s.node, Logger: s.logger}
-	s.targets = newTargets(parts{
+	s.targets = targets.New(targets.Parts{
 		Node: s.node, Router: s.machines.Router, Settings: s.cfg, Logger: s.logger, ClientAs: s.clientAs, GrantsOf: s.rights.GrantsOf,
 	})
 	s.openConnector()

@@ -22,6 +22,7 @@ import (
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/config"
+	"github.com/edri-io/edri/server/internal/targets"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -206,7 +207,7 @@ func TestAConfigWithoutATargetKeepsIt(t *testing.T) {
 	}
 	g.must("old", "Subscriptions/Update", `{"name":"a","config":{"target":{}}}`)
 	await(g.ctx, t, "no member", func() bool { return g.info("a").Members == 0 })
-	if got := g.info("a").Target; got != nil || len(g.targets.all()) > 0 {
+	if got := g.info("a").Target; got != nil || len(g.targets.Pushes()) > 0 {
 		t.Errorf("the target is still %+v", got)
 	}
 	_, answer := g.ask(access.Admin, "Subscriptions/Update", `{"name":"a","config":{"target":{"push":"https://example.org","secret":"../node.json"}}}`)
@@ -390,7 +391,7 @@ func TestAMemberLeavesTheEventsOfAnotherGenerationAlone(t *testing.T) {
 	g.emit("order.placed", "1")
 	ctx, stop := context.WithCancel(g.ctx)
 	ended := make(chan error, 1)
-	stale := oneGeneration{Client: g.admin, generation: g.info("a").Generation + 1}
+	stale := targets.OneGeneration{Client: g.admin, Generation: g.info("a").Generation + 1}
 	go func() {
 		ended <- stale.Consume(ctx, "a", managers.Consumer{Handle: func(context.Context, managers.Delivery) managers.Settlement {
 			t.Error("the event was handled")

@@ -1,4 +1,4 @@
-package server
+package targets
 
 import (
 	"context"
@@ -33,8 +33,8 @@ const (
 	goneNote = "the receiver answered 410 Gone"
 )
 
-// parts are the parts of a node that the members use.
-type parts struct {
+// Parts are the parts of a node that the members use.
+type Parts struct {
 	Node     *consensus.Node
 	Router   *router.Router
 	Settings config.Config
@@ -45,18 +45,18 @@ type parts struct {
 	GrantsOf func(principal string) (consensus.Grants, uint64)
 }
 
-// targets makes this node a member of every subscription that has a target.
-type targets struct {
-	parts
+// Members makes this node a member of every subscription that has a target.
+type Members struct {
+	Parts
 	running sync.WaitGroup
 
 	mu      sync.Mutex
-	members map[string]*targetMember // by subscription
-	clients map[string]*makerClient  // by maker
+	members map[string]*member      // by subscription
+	clients map[string]*makerClient // by maker
 }
 
-// targetMember serves one definition of a subscription. A change of the definition replaces it.
-type targetMember struct {
+// member serves one definition of a subscription. A change of the definition replaces it.
+type member struct {
 	router.Subscription
 	push *push.Member // nil: the target is a run
 	stop context.CancelFunc
@@ -69,13 +69,13 @@ type makerClient struct {
 	users int
 }
 
-// newTargets returns the members of a node. Call run next.
-func newTargets(p parts) *targets {
-	return &targets{parts: p, members: map[string]*targetMember{}, clients: map[string]*makerClient{}}
+// New returns the members of a node. Call run next.
+func New(p Parts) *Members {
+	return &Members{Parts: p, members: map[string]*member{}, clients: map[string]*makerClient{}}
 }
 
-// run follows the subscriptions until ctx ends, and then waits for its members.
-func (t *targets) run(ctx context.Context) {
+// Run follows the subscriptions until ctx ends, and then waits for its members.
+func (t *Members) Run(ctx context.Context) {
 	defer t.running.Wait()
 	var again <-chan time.Time
 	for {
@@ -94,7 +94,7 @@ func (t *targets) run(ctx context.Context) {
 }
 
 // follow starts and stops members, so that they are those of the present state.
-func (t *targets) follow(ctx context.Context) error {
+func (t *Members) follow(ctx context.Context) error {
 	// A node that has just started must not push to the URL of an old definition.
 	if err := t.Node.Await(ctx, true, 0); err != nil {
 		return err
@@ -127,8 +127,8 @@ func (t *targets) follow(ctx context.Context) error {
 	return nil
 }
 
-func (t *targets) startLocked(ctx context.Context, s router.Subscription) *targetMember {
-	m := &targetMember{Subscription: s}
+func (t *Members) startLocked(ctx context.Context, s router.Subscription) *member {
+	m := &member{Subscription: s}
 	ctx, m.stop = context.WithCancel(ctx)
 	target, cfg := s.Config.Target, t.Settings
 	if target.Push != "" {
@@ -148,7 +148,7 @@ func (t *targets) startLocked(ctx context.Context, s router.Subscription) *targe
 }
 
 // keepServing is a member until ctx ends. An error is an alarm, since the maker's rights may come back.
-func (t *targets) keepServing(ctx context.Context, m *targetMember) {
+func (t *Members) keepServing(ctx context.Context, m *member) {
 	for {
 		works := time.AfterFunc(worksAfter, func() { t.fail(m, nil) })
 		err := t.serve(ctx, m)
@@ -165,9 +165,9 @@ func (t *targets) keepServing(ctx context.Context, m *targetMember) {
 	}
 }
 
-func (t *targets) serve(ctx context.Context, m *targetMember) error {
+func (t *Members) serve(ctx context.Context, m *member) error {
 	err := t.as(m.Config.Target.Maker, func(c *client.Client) error {
-		cluster := oneGeneration{c, m.Generation}
+		cluster := OneGeneration{c, m.Generation}
 		if m.push == nil {
 			return t.serveRuns(ctx, cluster, &m.Config)
 		}
@@ -183,7 +183,7 @@ func (t *targets) serve(ctx context.Context, m *targetMember) error {
 }
 
 // as calls use with the client of a maker.
-func (t *targets) as(maker string, use func(*client.Client) error) error {
+func (t *Members) as(maker string, use func(*client.Client) error) error {
 	t.mu.Lock()
 	c := t.clients[maker]
 	if c == nil {
@@ -212,7 +212,7 @@ func (t *targets) as(maker string, use func(*client.Client) error) error {
 }
 
 // permit returns the right to a URL or a secret that the maker of a push has lost.
-func (t *targets) permit(target *event.Target) error {
+func (t *Members) permit(target *event.Target) error {
 	maker := target.Maker
 	grants, _ := t.GrantsOf(maker)
 	if !grants.Allows(core.Right{Verb: core.Push, Object: core.URLs, Name: target.Push}) {
@@ -227,7 +227,7 @@ func (t *targets) permit(target *event.Target) error {
 }
 
 // fail notes why a member is none, or nil, and brings its alarm up to date.
-func (t *targets) fail(m *targetMember, err error) {
+func (t *Members) fail(m *member, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	m.err = err
@@ -236,7 +236,7 @@ func (t *targets) fail(m *targetMember, err error) {
 	}
 }
 
-func (t *targets) alarmLocked(m *targetMember) {
+func (t *Members) alarmLocked(m *member) {
 	name := m.Config.Name
 	if what, alarm := m.troubleLocked(); alarm {
 		core.PrivateAlarm{
@@ -249,7 +249,7 @@ func (t *targets) alarmLocked(m *targetMember) {
 }
 
 // troubleLocked says why events do not reach the target, and whether a person must act.
-func (m *targetMember) troubleLocked() (what string, alarm bool) {
+func (m *member) troubleLocked() (what string, alarm bool) {
 	switch {
 	case m.Paused && m.Note == goneNote:
 		return "is paused because " + goneNote + "; change its URL and resume it, or remove it", true
@@ -264,8 +264,8 @@ func (m *targetMember) troubleLocked() (what string, alarm bool) {
 	return "", false
 }
 
-// trouble implements api.Config.TargetError.
-func (t *targets) trouble(subscription string) (what string) {
+// Trouble implements api.Config.TargetError.
+func (t *Members) Trouble(subscription string) (what string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if m := t.members[subscription]; m != nil {
@@ -274,8 +274,8 @@ func (t *targets) trouble(subscription string) (what string) {
 	return what
 }
 
-// all returns the push of each member, by subscription. It is nil if the target is a run.
-func (t *targets) all() map[string]*push.Member {
+// Pushes returns the push of each member, by subscription. It is nil if the target is a run.
+func (t *Members) Pushes() map[string]*push.Member {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	pushes := make(map[string]*push.Member, len(t.members))
@@ -285,18 +285,18 @@ func (t *targets) all() map[string]*push.Member {
 	return pushes
 }
 
-// oneGeneration is a cluster whose members handle only the events of one generation. While this node
+// OneGeneration is a cluster whose members handle only the events of one generation. While this node
 // lags, another subscription may have taken the name, and its events are not for this target.
-type oneGeneration struct {
+type OneGeneration struct {
 	*client.Client
-	generation uint64
+	Generation uint64
 }
 
 // Consume implements managers.Cluster.
-func (c oneGeneration) Consume(member context.Context, subscription string, k managers.Consumer) error {
+func (c OneGeneration) Consume(member context.Context, subscription string, k managers.Consumer) error {
 	handle := k.Handle
 	k.Handle = func(ctx context.Context, d managers.Delivery) managers.Settlement {
-		if d.Generation == c.generation {
+		if d.Generation == c.Generation {
 			return handle(ctx, d)
 		}
 		select { // follow is about to stop the member

@@ -1,4 +1,4 @@
-package server
+package targets
 
 import (
 	"context"
@@ -21,11 +21,11 @@ import (
 const maxRunDeliveries = 256
 
 // serveRuns is a member that commits a start or a signal with each acknowledgement.
-func (t *targets) serveRuns(ctx context.Context, c managers.Cluster, s *event.Subscription) error {
+func (t *Members) serveRuns(ctx context.Context, c managers.Cluster, s *event.Subscription) error {
 	return c.Consume(ctx, s.Name, managers.Consumer{
 		Member: t.Settings.NodeID, Concurrency: min(s.MaxInFlight, maxRunDeliveries), Grace: 100 * time.Millisecond,
 		Handle: func(_ context.Context, d managers.Delivery) managers.Settlement {
-			op, err := runOp(s.Target, &d)
+			op, err := RunOp(s.Target, &d)
 			if err != nil { // another attempt would fail alike
 				return managers.Settlement{Verb: managers.Park, Reason: err.Error()}
 			}
@@ -34,8 +34,8 @@ func (t *targets) serveRuns(ctx context.Context, c managers.Cluster, s *event.Su
 	})
 }
 
-// runOp returns the encoded start or signal for an event.
-func runOp(t *event.Target, d *managers.Delivery) ([]byte, error) {
+// RunOp returns the encoded start or signal for an event.
+func RunOp(t *event.Target, d *managers.Delivery) ([]byte, error) {
 	if len(d.Data) > 0 && (!event.IsJSONType(d.DataContentType) || event.CheckData("application/json", d.Data) != nil) {
 		return nil, errors.New("the event's data is not JSON, which the input of a run must be")
 	}
