@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/server/config"
+	"github.com/edri-io/edri/server/internal/metrics"
 )
 
 const (
@@ -197,7 +198,7 @@ func (c *certificates) forClients() func() (*tls.Config, error) {
 	return func() (*tls.Config, error) { return c.api.ClientConfig(""), nil }
 }
 
-var descCertificateEnd = gaugeDesc("certificate_end_timestamp_seconds", "Earliest expiry time of the node's TLS certificates, as a Unix time.")
+var descCertificateEnd = metrics.Desc("certificate_end_timestamp_seconds", "Earliest expiry time of the node's TLS certificates, as a Unix time.")
 
 // Describe implements prometheus.Collector.
 func (c *certificates) Describe(ch chan<- *prometheus.Desc) { ch <- descCertificateEnd }

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/base/connlimit"
 	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/server/config"
+	"github.com/edri-io/edri/server/internal/metrics"
 )
 
 const (
@@ -108,7 +109,7 @@ func (s *Server) otherMembers() []consensus.MemberStatus {
 	return status.Members
 }
 
-var descConnections = gaugeDesc("api_connections", "Number of open API connections that count towards the connection limits.")
+var descConnections = metrics.Desc("api_connections", "Number of open API connections that count towards the connection limits.")
 
 // Describe implements prometheus.Collector.
 func (c *connections) Describe(ch chan<- *prometheus.Desc) {

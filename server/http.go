@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/router/connector"
 	"github.com/edri-io/edri/server/api"
 	"github.com/edri-io/edri/server/host"
+	"github.com/edri-io/edri/server/internal/metrics"
 )
 
 // openHTTP prepares the HTTP server: the API, and the pages for operators. hosts are the
@@ -20,7 +21,7 @@ func (s *Server) openHTTP(hosts []string) error {
 	s.host = host.New(s.logger)
 	s.host.Alarms = hostAlarms{s.node}
 	build := ReadBuild()
-	registry, err := newRegistry(metricSources{
+	registry, err := metrics.New(metrics.Sources{
 		Node: s.node, Machines: s.machines, Host: s.host, Links: s.connector, Targets: s.targets,
 		Version: build.Version, Revision: build.Revision,
 	}, s.logger, append(s.latencies, s.certs, s.clients)...)

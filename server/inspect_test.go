@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/explain"
+	"github.com/edri-io/edri/server/internal/metrics"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -163,7 +164,7 @@ func TestAStoryFollowsDeliveriesRunsAndRequests(t *testing.T) {
 	})
 
 	g.shows("5 deliveries, 1 dead, 2 runs", func() (string, error) {
-		g.rates.add(g.totals(), commitP99())
+		g.rates.add(g.totals(), metrics.CommitP99())
 		samples, err := g.admin.Rates(g.ctx)
 		var deliveries, dead, runs uint64
 		for _, s := range samples {

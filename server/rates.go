@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/server/internal/metrics"
 )
 
 const (
@@ -75,7 +76,7 @@ func (s *Server) sampleRates(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			s.rates.add(s.totals(), commitP99())
+			s.rates.add(s.totals(), metrics.CommitP99())
 		}
 	}
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/host"
 	"github.com/edri-io/edri/server/internal/lockouts"
+	"github.com/edri-io/edri/server/internal/metrics"
 	"github.com/edri-io/edri/server/internal/targets"
 	"github.com/edri-io/edri/server/machines"
 	"github.com/edri-io/edri/server/virtual"
@@ -175,7 +176,7 @@ func New(cfg config.Config, opts Options) (*Server, error) {
 // addMachines adds the state machines above the journal, and their loops that run on
 // the leader.
 func (s *Server) addMachines(c *consensus.Config) error {
-	s.latencies = timeWork(s.machines.Router, s.machines.Workflows)
+	s.latencies = metrics.TimeWork(s.machines.Router, s.machines.Workflows)
 	s.machines.Router.SetPushMemory(s.cfg.PushMemory)
 	mux, err := core.NewMux(s.machines.List()...)
 	if err != nil {

@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"fmt"
@@ -35,8 +35,8 @@ var raftSeries = sync.OnceValues(func() (prometheus.Collector, error) {
 	return sink, nil
 })
 
-// metricSources are the parts of a node that have metrics.
-type metricSources struct {
+// Sources are the parts of a node that have metrics.
+type Sources struct {
 	Node     *consensus.Node
 	Machines *machines.Set
 	Host     *host.Host
@@ -46,15 +46,15 @@ type metricSources struct {
 	Version, Revision string // of the binary
 }
 
-// metricRegistry has the series that all callers see, and serves /metrics.
-type metricRegistry struct {
+// Registry has the series that all callers see, and serves /metrics.
+type Registry struct {
 	*prometheus.Registry
-	from   metricSources
+	from   Sources
 	logger *slog.Logger
 }
 
-// newRegistry returns a registry with the series of the process, of Raft, of the sources and of more collectors.
-func newRegistry(from metricSources, logger *slog.Logger, more ...prometheus.Collector) (*metricRegistry, error) {
+// New returns a registry with the series of the process, of Raft, of the sources and of more collectors.
+func New(from Sources, logger *slog.Logger, more ...prometheus.Collector) (*Registry, error) {
 	raft, err := raftSeries()
 	if err != nil {
 		return nil, err
@@ -78,12 +78,12 @@ func newRegistry(from metricSources, logger *slog.Logger, more ...prometheus.Col
 			return nil, fmt.Errorf("register metrics: %w", err)
 		}
 	}
-	return &metricRegistry{registry, from, logger}, nil
+	return &Registry{registry, from, logger}, nil
 }
 
 // ServeHTTP serves the common series, and the series of the subscriptions, queues and links that the
 // caller may read: the right to read metrics alone reveals no name.
-func (m *metricRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (m *Registry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	from := m.from
 	named := prometheus.NewRegistry()
 	named.MustRegister(&subscriptionsCollector{from.Machines.Router, api.HiddenFrom(r, core.Subscriptions)})

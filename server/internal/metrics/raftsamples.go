@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"math"
@@ -172,8 +172,8 @@ func (s *summary) quantile(q float64) float64 {
 	return math.NaN()
 }
 
-// commitP99 returns Raft's own measurement of the last 5 to 10 s; 0: it has none.
-func commitP99() time.Duration {
+// CommitP99 returns Raft's own measurement of the last 5 to 10 s; 0: it has none.
+func CommitP99() time.Duration {
 	collector, _ := raftSeries() // no node starts after its error
 	sink, ok := collector.(*sampleSink)
 	if !ok {

@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,14 +17,14 @@ type timesCollector struct {
 var _ prometheus.Collector = (*timesCollector)(nil)
 
 var (
-	descSchedules     = gaugeDesc("schedule_schedules", "Number of schedules, including paused and ended schedules.")
-	descFired         = gaugeDesc("schedule_fired_total", "Number of scheduled actions that this node executed as the leader, by action: append, request, keys or start.", "action")
-	descLate          = gaugeDesc("schedule_late_total", "Number of scheduled actions that ran more than 1 s late.", "action")
-	descSkipped       = gaugeDesc("schedule_skipped_total", "Number of scheduled actions skipped because the previous action was still running.", "action")
-	descMissed        = gaugeDesc("schedule_missed_total", "Number of scheduled actions that were due while the cluster had no leader, and were not run later.", "action")
-	descFailed        = gaugeDesc("schedule_failed_total", "Number of scheduled actions that failed.", "action")
-	descTimersPending = gaugeDesc("timers_pending", "Number of pending timers for delayed events, expiring keys, deadlines and retries, counted up to 100,000.")
-	descTimersOverdue = gaugeDesc("timers_overdue", "Number of timers, such as delayed events and key expiries, that are due but have not fired yet.")
+	descSchedules     = Desc("schedule_schedules", "Number of schedules, including paused and ended schedules.")
+	descFired         = Desc("schedule_fired_total", "Number of scheduled actions that this node executed as the leader, by action: append, request, keys or start.", "action")
+	descLate          = Desc("schedule_late_total", "Number of scheduled actions that ran more than 1 s late.", "action")
+	descSkipped       = Desc("schedule_skipped_total", "Number of scheduled actions skipped because the previous action was still running.", "action")
+	descMissed        = Desc("schedule_missed_total", "Number of scheduled actions that were due while the cluster had no leader, and were not run later.", "action")
+	descFailed        = Desc("schedule_failed_total", "Number of scheduled actions that failed.", "action")
+	descTimersPending = Desc("timers_pending", "Number of pending timers for delayed events, expiring keys, deadlines and retries, counted up to 100,000.")
+	descTimersOverdue = Desc("timers_overdue", "Number of timers, such as delayed events and key expiries, that are due but have not fired yet.")
 )
 
 // Describe implements prometheus.Collector.

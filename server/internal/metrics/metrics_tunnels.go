@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
@@ -12,11 +12,11 @@ type tunnelsCollector struct{ tunnels *tunnels.Tunnels }
 var _ prometheus.Collector = tunnelsCollector{}
 
 var (
-	descTunnels       = gaugeDesc("tunnels", "Number of open tunnels, by kind: live, or kept (with stored messages). Read this metric from the leader.", "kind")
-	descTunnelRelayed = gaugeDesc("tunnel_relayed_bytes_total", "Bytes that this node has relayed for live tunnels, which do not store their messages.")
-	descTunnelQueued  = gaugeDesc("tunnel_queued_bytes", "Size of the tunnel packets that wait on this node for their receivers.")
-	descTunnelDropped = gaugeDesc("tunnel_dropped_packets_total", "Number of tunnel packets dropped because a buffer was full. Their senders resend them.")
-	descTunnelLost    = gaugeDesc("tunnel_lost_ends_total", "Number of tunnel callers and handlers that did not reconnect in time, while this node was the leader.")
+	descTunnels       = Desc("tunnels", "Number of open tunnels, by kind: live, or kept (with stored messages). Read this metric from the leader.", "kind")
+	descTunnelRelayed = Desc("tunnel_relayed_bytes_total", "Bytes that this node has relayed for live tunnels, which do not store their messages.")
+	descTunnelQueued  = Desc("tunnel_queued_bytes", "Size of the tunnel packets that wait on this node for their receivers.")
+	descTunnelDropped = Desc("tunnel_dropped_packets_total", "Number of tunnel packets dropped because a buffer was full. Their senders resend them.")
+	descTunnelLost    = Desc("tunnel_lost_ends_total", "Number of tunnel callers and handlers that did not reconnect in time, while this node was the leader.")
 )
 
 // Describe implements prometheus.Collector.

@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
@@ -7,10 +7,10 @@ import (
 )
 
 var (
-	descScrubBytes    = gaugeDesc("scrub_bytes_total", "Bytes read by the background check for data corruption (the scrub).")
-	descScrubRounds   = gaugeDesc("scrub_rounds_total", "Number of completed background checks for data corruption.")
-	descScrubDamaged  = gaugeDesc("scrub_damaged_total", "Number of corrupt files that the background check has found.")
-	descScrubComplete = gaugeDesc("scrub_complete_timestamp_seconds", "Unix time of the last complete background check for data corruption.")
+	descScrubBytes    = Desc("scrub_bytes_total", "Bytes read by the background check for data corruption (the scrub).")
+	descScrubRounds   = Desc("scrub_rounds_total", "Number of completed background checks for data corruption.")
+	descScrubDamaged  = Desc("scrub_damaged_total", "Number of corrupt files that the background check has found.")
+	descScrubComplete = Desc("scrub_complete_timestamp_seconds", "Unix time of the last complete background check for data corruption.")
 )
 
 // collectScrub tells how far the background scrub is.
@@ -27,7 +27,7 @@ func collectScrub(ch chan<- prometheus.Metric, s consensus.Scrub) {
 	}
 }
 
-var descQuarantined = gaugeDesc("quarantined_items", "Number of corrupt files and directories in the node's quarantine directory.")
+var descQuarantined = Desc("quarantined_items", "Number of corrupt files and directories in the node's quarantine directory.")
 
 // quarantineCollector counts the node's quarantine at each scrape.
 type quarantineCollector struct{ node *consensus.Node }

@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
@@ -7,8 +7,8 @@ import (
 )
 
 var (
-	descHostWorkers = gaugeDesc("host_workers", "Number of SDK workers, such as Python and TypeScript workers, that are connected to this node.")
-	descHostBytes   = gaugeDesc("host_bytes", "Approximate memory that this node uses for its connected SDK workers.")
+	descHostWorkers = Desc("host_workers", "Number of SDK workers, such as Python and TypeScript workers, that are connected to this node.")
+	descHostBytes   = Desc("host_bytes", "Approximate memory that this node uses for its connected SDK workers.")
 )
 
 type hostCollector struct{ host *host.Host }

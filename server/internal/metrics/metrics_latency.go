@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"time"
@@ -12,9 +12,9 @@ import (
 // workBuckets reach from 1 ms to 70 minutes: users' handlers and steps may take any time.
 var workBuckets = prometheus.ExponentialBuckets(0.001, 2, 23)
 
-// timeWork makes the histograms of deliveries and steps, before the node runs. It resolves
+// TimeWork makes the histograms of deliveries and steps, before the node runs. It resolves
 // all labels here, so that an observation neither locks nor allocates.
-func timeWork(r *router.Router, e *engine.Engine) []prometheus.Collector {
+func TimeWork(r *router.Router, e *engine.Engine) []prometheus.Collector {
 	waits := prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name:    "edri_router_wait_seconds",
 		Help:    "Time from an event's commit to its first delivery attempt.",
