@@ -27,6 +27,7 @@ import (
 	"github.com/edri-io/edri/server/host"
 	"github.com/edri-io/edri/server/internal/lockouts"
 	"github.com/edri-io/edri/server/internal/metrics"
+	"github.com/edri-io/edri/server/internal/raftlogger"
 	"github.com/edri-io/edri/server/internal/targets"
 	"github.com/edri-io/edri/server/machines"
 	"github.com/edri-io/edri/server/virtual"
@@ -234,7 +235,7 @@ func (s *Server) nodeConfig(opts Options) consensus.Config {
 		HeartbeatTimeout: c.HeartbeatTimeout, ElectionTimeout: c.ElectionTimeout, LeaseTimeout: c.LeaseTimeout,
 		Fatal:      func(code int, err error) { s.fatal(opts, code, err) },
 		Logger:     s.logger,
-		RaftLogger: raftLogger(s.logger, s.stopping.Load),
+		RaftLogger: raftlogger.New(s.logger, s.stopping.Load),
 		Security:   s.certs.security(),
 		API:        s.members.take,
 	}

@@ -1,4 +1,4 @@
-package server
+package raftlogger
 
 import (
 	"errors"
@@ -63,7 +63,7 @@ var routineLines = map[string]slog.Level{
 
 // levelOf returns the level for one of Raft's lines. Raft retries its failures by itself, so its errors are at most
 // warnings. Package consensus logs the problems that need a person as errors.
-func (s *raftSink) levelOf(level hclog.Level, msg string, args []any) slog.Level {
+func (s *sink) levelOf(level hclog.Level, msg string, args []any) slog.Level {
 	routine, known := routineLines[msg]
 	switch {
 	case level <= hclog.Debug && level != hclog.NoLevel, slices.ContainsFunc(args, isUnreachable):

@@ -1,4 +1,4 @@
-package server
+package raftlogger
 
 import (
 	"context"
@@ -10,26 +10,26 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLogger returns a logger for Raft whose lines go to logger. The callback reports whether the node is stopping.
+// New returns a logger for Raft whose lines go to logger. The callback reports whether the node is stopping.
 //
 // hclog hands lines to a sink next to writing them itself; with its own level at
 // off only the sink is left. (Implementing hclog.Logger whole would need the
 // standard library's log, which the module bans.)
-func raftLogger(logger *slog.Logger, stopping func() bool) hclog.Logger {
+func New(logger *slog.Logger, stopping func() bool) hclog.Logger {
 	bridge := hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard, Level: hclog.Off})
-	bridge.RegisterSink(&raftSink{logger.With("component", "raft"), stopping})
+	bridge.RegisterSink(&sink{logger.With("component", "raft"), stopping})
 	return bridge
 }
 
-type raftSink struct {
+type sink struct {
 	logger   *slog.Logger
 	stopping func() bool
 }
 
-var _ hclog.SinkAdapter = (*raftSink)(nil)
+var _ hclog.SinkAdapter = (*sink)(nil)
 
 // Accept writes one line of Raft's.
-func (s *raftSink) Accept(name string, level hclog.Level, msg string, args ...any) {
+func (s *sink) Accept(name string, level hclog.Level, msg string, args ...any) {
 	to := s.levelOf(level, msg, args)
 	ctx := context.Background() // the lines belong to no request
 	if level == hclog.Off || !s.logger.Enabled(ctx, to) {

@@ -1,4 +1,4 @@
-package server
+package raftlogger
 
 import (
 	"bytes"
@@ -71,7 +71,7 @@ func TestRaftLinesKeepLevelAndValues(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var out bytes.Buffer
-			test.log(raftLogger(slog.New(slog.NewTextHandler(&out, nil)), func() bool { return false }))
+			test.log(New(slog.New(slog.NewTextHandler(&out, nil)), func() bool { return false }))
 			got := strings.TrimSpace(out.String())
 			if _, rest, ok := strings.Cut(got, " "); ok { // without the time
 				got = rest
@@ -87,7 +87,7 @@ func TestALostQuorumIsAWarningUnlessTheNodeStops(t *testing.T) {
 	t.Parallel()
 	for stopping, want := range map[bool]string{false: "level=WARN", true: "level=INFO"} {
 		var out bytes.Buffer
-		raftLogger(slog.New(slog.NewTextHandler(&out, nil)), func() bool { return stopping }).Warn("failed to contact quorum of nodes, stepping down")
+		New(slog.New(slog.NewTextHandler(&out, nil)), func() bool { return stopping }).Warn("failed to contact quorum of nodes, stepping down")
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("stopping is %v: got %s, want %s", stopping, &out, want)
 		}
