@@ -105,7 +105,7 @@ PARALLEL = -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2))
 PACKAGES := ./integration/tests/sdk ./integration/tests/nodes ./consensus ./integration/meetings ./integration/tests/... \
             ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
 # The packages whose goroutines share memory.
-CONCURRENT := ./consensus/... ./client/... ./server ./server/api/... ./server/host ./server/machines ./workflows/... ./router/... ./managers/... ./gateway/... ./log ./store \
+CONCURRENT := ./consensus/... ./client/... ./server ./server/api/... ./server/host ./server/internal/... ./server/machines ./workflows/... ./router/... ./managers/... ./gateway/... ./log ./store \
               ./core ./core/timers ./core/wake ./cron ./internal/frames ./internal/format/duplex ./internal/worker/...
 
 .PHONY: test

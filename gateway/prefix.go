@@ -17,7 +17,7 @@ const maxPrefixBytes = 256
 // templates leave unchanged in every context.
 var prefixMark = "prefix" + rand.Text()
 
-// prefixForm is a path that needs no escaping in HTML or scripts, and that cannot lead to another host.
+// prefixForm is a path that needs no escaping in HTML or scripts, and that cannot lead to another hostname.
 var prefixForm = regexp.MustCompile(`^(/[\w.~%@:+-]+)+$`)
 
 // prefixOf returns the path under which the client sees the site, without a slash at its end. A proxy

@@ -109,7 +109,7 @@ func (c *certificates) security() *transport.Security {
 func (c *certificates) listener(port net.Listener, plain bool, begin time.Duration) net.Listener {
 	config := c.api.ServerConfig(tls.VerifyClientCertIfGiven, "h2", "http/1.1")
 	if plain {
-		return listenBoth(port, config, begin)
+		return listenMixed(port, config, begin)
 	}
 	return tls.NewListener(port, config)
 }
@@ -198,7 +198,7 @@ func (c *certificates) forClients() func() (*tls.Config, error) {
 	return func() (*tls.Config, error) { return c.api.ClientConfig(""), nil }
 }
 
-var descCertificateEnd = metrics.Desc("certificate_end_timestamp_seconds", "Earliest expiry time of the node's TLS certificates, as a Unix time.")
+var descCertificateEnd = metrics.GaugeDesc("certificate_end_timestamp_seconds", "Earliest expiry time of the node's TLS certificates, as a Unix time.")
 
 // Describe implements prometheus.Collector.
 func (c *certificates) Describe(ch chan<- *prometheus.Desc) { ch <- descCertificateEnd }

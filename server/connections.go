@@ -54,7 +54,7 @@ func newConnections(cfg config.Config, members func() []consensus.MemberStatus, 
 		Name: "API", User: oslimit.Client, Most: cfg.MaxConnections, MostOfOne: cfg.MaxConnectionsPerAddress,
 		Exempt: c.isExempt, Refused: c.countRefusal, Logger: logger,
 	})
-	for _, limit := range []string{config.MaxConnections, config.MaxConnectionsPerAddress, connlimit.OpenFiles} {
+	for _, limit := range []string{connlimit.InAll, connlimit.PerAddress, connlimit.OpenFiles} {
 		c.refused.WithLabelValues(limit)
 		c.refusedByGateway.WithLabelValues(limit)
 	}
@@ -89,11 +89,11 @@ func (c *connections) lookUp() {
 	defer cancel()
 	exempt := map[netip.Addr]bool{}
 	for _, m := range c.members() {
-		host, _, err := net.SplitHostPort(m.RaftAddress)
+		hostname, _, err := net.SplitHostPort(m.RaftAddress)
 		if err != nil {
 			continue
 		}
-		found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // an unknown one is looked up again
+		found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", hostname) // an unknown one is looked up again
 		for _, a := range found {
 			exempt[a.Unmap()] = true
 		}
@@ -109,7 +109,7 @@ func (s *Server) otherMembers() []consensus.MemberStatus {
 	return status.Members
 }
 
-var descConnections = metrics.Desc("api_connections", "Number of open API connections that count towards the connection limits.")
+var descConnections = metrics.GaugeDesc("api_connections", "Number of open API connections that count towards the connection limits.")
 
 // Describe implements prometheus.Collector.
 func (c *connections) Describe(ch chan<- *prometheus.Desc) {

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/base/connlimit"
 	"github.com/edri-io/edri/server/config"
 )
 
@@ -39,7 +40,7 @@ func newCallers(t *testing.T, most, mostOfOne int, members ...consensus.MemberSt
 	cfg := config.Config{MaxConnections: most, MaxConnectionsPerAddress: mostOfOne}
 	now := func(f func()) { go f() }
 	c := newConnections(cfg, func() []consensus.MemberStatus { return members }, now, slog.New(slog.DiscardHandler))
-	port := newHanded(&net.TCPAddr{})
+	port := newHandoffListener(&net.TCPAddr{})
 	t.Cleanup(func() { _ = port.Close() })
 	return &callers{t, c, port, c.Listener(port)}
 }
@@ -104,8 +105,8 @@ func TestConnectionsAreHeldToTheirLimits(t *testing.T) {
 			t.Error("a caller of this machine is refused")
 		}
 	}
-	c.tells(config.MaxConnections, 1)
-	c.tells(config.MaxConnectionsPerAddress, 1)
+	c.tells(connlimit.InAll, 1)
+	c.tells(connlimit.PerAddress, 1)
 	c.tells("", 3)
 	_ = first.Close()
 	_ = first.Close() // counts once
@@ -119,7 +120,7 @@ func TestConnectionsAreHeldToTheirLimits(t *testing.T) {
 func TestARefusedConnectionDoesNotHoldUpThePort(t *testing.T) {
 	t.Parallel()
 	c := newCallers(t, 1, 1)
-	port := c.port.(*handed)
+	port := c.port.(*handoffListener)
 	go func() {
 		for _, from := range []string{"10.0.0.1:1", "10.0.0.2:1", "127.0.0.1:1"} {
 			_, theirs := net.Pipe()

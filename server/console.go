@@ -33,7 +33,7 @@ type visitorKey struct{}
 func (s *Server) withConsole(next http.Handler) http.Handler {
 	web := &http.Client{Transport: &consoleTransport{s, newMemberTransport(s.dialForConsole)}}
 	cfg := console.Config{Logger: s.logger, Connect: func(token string) (*client.Client, error) {
-		cfg := client.Config{Servers: []string{"https://" + s.cfg.NodeID + memberHost}, HTTPClient: web, GiveUpAfter: consoleGiveUp, Logger: slog.New(slog.DiscardHandler)}
+		cfg := client.Config{Servers: []string{"https://" + s.cfg.NodeID + memberDomain}, HTTPClient: web, GiveUpAfter: consoleGiveUp, Logger: slog.New(slog.DiscardHandler)}
 		cfg.AllowOlderNodes = true
 		if token != "" {
 			cfg.Token = func(context.Context) (string, error) { return token, nil }
@@ -96,7 +96,7 @@ func (t *consoleTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // askedMember returns the member whose status a request asks for by its URL, and else this node.
 func (s *Server) askedMember(r *http.Request) string {
-	if place, asks := strings.CutSuffix(r.URL.Host+r.URL.Path, rpcnames.ClusterStatusProcedure); asks && !strings.HasSuffix(place, memberHost) {
+	if place, asks := strings.CutSuffix(r.URL.Host+r.URL.Path, rpcnames.ClusterStatusProcedure); asks && !strings.HasSuffix(place, memberDomain) {
 		for _, m := range s.otherMembers() {
 			if _, named, _ := strings.Cut(m.APIURL, "://"); strings.TrimRight(named, "/") == place {
 				return m.ServerID
@@ -108,7 +108,7 @@ func (s *Server) askedMember(r *http.Request) string {
 
 // dialForConsole is dialMember, except that this node treats the connection as a stranger's.
 func (s *Server) dialForConsole(ctx context.Context, network, address string) (net.Conn, error) {
-	if id, _, _ := strings.Cut(address, memberHost); id != s.node.ServerID() {
+	if id, _, _ := strings.Cut(address, memberDomain); id != s.node.ServerID() {
 		return s.dialMember(ctx, network, address)
 	}
 	near, far := net.Pipe()

@@ -28,7 +28,7 @@ func TestTheConsoleOfANodeHasOnlyItsVisitorsRights(t *testing.T) {
 
 	// The API sees a visitor's address, but nobody else can claim an address.
 	echo := g.withConsole(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { w.Header().Set("From", r.RemoteAddr) }))
-	pipes := newHanded(&net.TCPAddr{})
+	pipes := newHandoffListener(&net.TCPAddr{})
 	api := &http.Server{Handler: echo}
 	g.background(func(ctx context.Context) error {
 		context.AfterFunc(ctx, func() { _ = api.Close() })

@@ -1,18 +1,22 @@
-// Package server puts a node together: configuration, logging, metrics, the
-// replicated core of package consensus, the services of package api, and the two
-// ports on which they listen. It is the only package that knows all of them.
+// Package server puts a node together: the replicated core of package consensus, the services of package api, and
+// the two ports on which they listen. It is the only package that knows all of them.
 //
-// # Configuration
+// # Folders
 //
-// Every setting is one entry of the table in settings.go, with its name, default, bounds and
-// description. The name is both the flag and the key in the YAML file. The environment variable is
-// EDRI_ followed by the name in capitals. [Load] takes the first value that it finds, in this
-// order:
-//
-//	flag  >  environment  >  YAML file  >  default
-//
-// Load remembers where each value came from, so that an error can name the place and
-// [Effective.WriteYAML] can show it.
+//	config               the settings, and the workers and links of the node's file
+//	api                  the handlers of the API
+//	console              the web pages for operators
+//	host                 runs Python and TypeScript workers
+//	machines             the set of state machines
+//	backups              takes, verifies, inspects and restores backups and archives
+//	login                checks the tokens of an OpenID issuer
+//	explain, linkfields  words and fields that the console and the command line share
+//	virtual              the clock of a test server
+//	servertest           nodes for tests
+//	internal/metrics     the series of /metrics
+//	internal/targets     the members of subscriptions that push or start runs
+//	internal/lockouts    alarms about refused workers
+//	internal/raftlogger  passes Raft's lines to the node's log
 //
 // # Start and stop
 //

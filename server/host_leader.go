@@ -38,7 +38,7 @@ func (d *leaderDialer) dialMember(ctx context.Context, network, address string) 
 	if err != nil {
 		return nil, err
 	}
-	id, _, _ := strings.Cut(address, memberHost)
+	id, _, _ := strings.Cut(address, memberDomain)
 	c := &memberConn{conn, id, d}
 	d.mu.Lock()
 	defer d.mu.Unlock()

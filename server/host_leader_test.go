@@ -25,7 +25,7 @@ func TestAHostLeavesAFrozenLeaderOnceAnotherLeads(t *testing.T) {
 		go d.watch(t.Context())
 		conns := map[string]net.Conn{}
 		for _, id := range []string{"n1", "n2"} {
-			conns[id], _ = d.dialMember(t.Context(), "tcp", id+memberHost+":80")
+			conns[id], _ = d.dialMember(t.Context(), "tcp", id+memberDomain+":80")
 		}
 		for _, step := range []struct {
 			leader string

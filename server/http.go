@@ -15,9 +15,9 @@ import (
 	"github.com/edri-io/edri/server/internal/metrics"
 )
 
-// openHTTP prepares the HTTP server: the API, and the pages for operators. hosts are the
+// openHTTP prepares the HTTP server: the API, and the pages for operators. hostnames are the
 // names by which browsers may reach it over loopback.
-func (s *Server) openHTTP(hosts []string) error {
+func (s *Server) openHTTP(hostnames []string) error {
 	s.host = host.New(s.logger)
 	s.host.Alarms = hostAlarms{s.node}
 	build := ReadBuild()
@@ -70,7 +70,7 @@ func (s *Server) openHTTP(hosts []string) error {
 	if s.socket, err = listenLocally(s.cfg.DataDir); err != nil {
 		s.logger.Warn("this node is not reached over a socket", "error", err)
 	}
-	s.http = api.NewServer(s.countRequests(api.GuardHosts(hosts, s.withConsole(api.Identify(s.rights, refusals, withAdmin(handler))))),
+	s.http = api.NewServer(s.countRequests(api.GuardHostnames(hostnames, s.withConsole(api.Identify(s.rights, refusals, withAdmin(handler))))),
 		api.Times{Headers: s.cfg.HeaderTimeout, Idle: s.cfg.IdleTimeout})
 	s.http.HTTP2.PingTimeout = silence.PingTimeout // serve gives it only listeners of that package
 	if s.certs != nil {

@@ -17,22 +17,22 @@ import (
 	"github.com/edri-io/edri/server/api"
 )
 
-// handed is a listener for connections that somebody else has accepted.
-type handed struct {
+// handoffListener is a listener for connections that somebody else has accepted.
+type handoffListener struct {
 	address net.Addr
 	conns   chan net.Conn
 	ctx     context.Context // ends when it is closed
 	end     context.CancelFunc
 }
 
-func newHanded(address net.Addr) *handed {
-	h := &handed{address: address, conns: make(chan net.Conn)}
+func newHandoffListener(address net.Addr) *handoffListener {
+	h := &handoffListener{address: address, conns: make(chan net.Conn)}
 	h.ctx, h.end = context.WithCancel(context.Background()) // ended by Close
 	return h
 }
 
 // give hands over a connection, which is closed if nobody listens any more.
-func (h *handed) give(conn net.Conn) {
+func (h *handoffListener) give(conn net.Conn) {
 	select {
 	case h.conns <- conn:
 	case <-h.ctx.Done():
@@ -41,7 +41,7 @@ func (h *handed) give(conn net.Conn) {
 }
 
 // Accept implements net.Listener.
-func (h *handed) Accept() (net.Conn, error) {
+func (h *handoffListener) Accept() (net.Conn, error) {
 	select {
 	case conn := <-h.conns:
 		return conn, nil
@@ -51,42 +51,42 @@ func (h *handed) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (h *handed) Close() error { h.end(); return nil }
+func (h *handoffListener) Close() error { h.end(); return nil }
 
 // Addr implements net.Listener.
-func (h *handed) Addr() net.Addr { return h.address }
+func (h *handoffListener) Addr() net.Addr { return h.address }
 
-// fromMembers is the listener for calls that other members pass on over the raft port.
-type fromMembers struct{ *handed }
+// memberListener is the listener for calls that other members pass on over the raft port.
+type memberListener struct{ *handoffListener }
 
-func (m fromMembers) take(conn net.Conn) { m.give(api.MemberConn{Conn: conn}) }
+func (m memberListener) take(conn net.Conn) { m.give(api.MemberConn{Conn: conn}) }
 
 const acceptAgain = 10 * time.Millisecond
 
-// both is a port that takes connections with TLS and without it.
-type both struct {
-	*handed
+// mixedListener is a port that takes connections with TLS and without it.
+type mixedListener struct {
+	*handoffListener
 	port    net.Listener
 	config  *tls.Config
 	begin   time.Duration // for the first byte
 	running sync.WaitGroup
 }
 
-func listenBoth(port net.Listener, config *tls.Config, begin time.Duration) net.Listener {
-	b := &both{handed: newHanded(port.Addr()), port: port, config: config, begin: begin}
+func listenMixed(port net.Listener, config *tls.Config, begin time.Duration) net.Listener {
+	b := &mixedListener{handoffListener: newHandoffListener(port.Addr()), port: port, config: config, begin: begin}
 	b.running.Go(b.accept)
 	return b
 }
 
 // Close implements net.Listener. Connections that have said nothing are closed.
-func (b *both) Close() error {
+func (b *mixedListener) Close() error {
 	b.end()
 	err := b.port.Close()
 	b.running.Wait()
 	return err
 }
 
-func (b *both) accept() {
+func (b *mixedListener) accept() {
 	for {
 		conn, err := b.port.Accept()
 		switch {
@@ -101,7 +101,7 @@ func (b *both) accept() {
 }
 
 // sort looks at the first byte of a connection.
-func (b *both) sort(conn net.Conn) {
+func (b *mixedListener) sort(conn net.Conn) {
 	silent := context.AfterFunc(b.ctx, func() { _ = conn.Close() })
 	var begun net.Conn
 	var secured bool

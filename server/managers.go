@@ -22,14 +22,14 @@ const managersWait = 5 * time.Second
 // Client returns a client of this node's API, for managers and others in its process. If another
 // node is the leader, the client connects to it. Close it before the server ends.
 func (s *Server) Client() (*client.Client, error) {
-	host, port, err := net.SplitHostPort(s.cfg.Listen)
+	hostname, port, err := net.SplitHostPort(s.cfg.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("find the API's port: %w", err)
 	}
-	if ip := net.ParseIP(host); ip == nil || ip.IsUnspecified() {
-		host = "localhost"
+	if ip := net.ParseIP(hostname); ip == nil || ip.IsUnspecified() {
+		hostname = "localhost"
 	}
-	url := "http://" + net.JoinHostPort(host, port)
+	url := "http://" + net.JoinHostPort(hostname, port)
 	anyone, _ := s.machines.Access.Of(access.Anonymous)
 	switch {
 	case s.cfg.Scheme() == "https":

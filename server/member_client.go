@@ -19,7 +19,7 @@ const (
 	// These three are as in package api, which believes the headers of members alone.
 	memberHeader    = "Edri-Member"
 	principalHeader = "Edri-Principal"
-	memberHost      = ".member.invalid"
+	memberDomain    = ".member.invalid"
 	// memberPing is how often a silent leader is asked whether it is there, and how long it may take to answer.
 	memberPing = 2 * time.Second
 )
@@ -34,7 +34,7 @@ func (s *Server) clientAs(maker string) (*client.Client, error) {
 func (s *Server) clientOver(maker string, dial func(context.Context, string, string) (net.Conn, error)) (*client.Client, error) {
 	transport := &makerTransport{server: s, maker: cmp.Or(maker, access.Anonymous), Transport: newMemberTransport(dial)}
 	return client.New(client.Config{
-		Servers: []string{"http://" + s.cfg.NodeID + memberHost}, HTTPClient: &http.Client{Transport: transport}, Logger: s.logger, AllowOlderNodes: true,
+		Servers: []string{"http://" + s.cfg.NodeID + memberDomain}, HTTPClient: &http.Client{Transport: transport}, Logger: s.logger, AllowOlderNodes: true,
 	})
 }
 
@@ -70,7 +70,7 @@ func (t *makerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 // toMember returns a copy of a request, addressed for dialMember.
 func toMember(r *http.Request, id string) *http.Request {
 	r = r.Clone(r.Context())
-	r.URL.Scheme, r.URL.Host, r.Host = "http", id+memberHost, ""
+	r.URL.Scheme, r.URL.Host, r.Host = "http", id+memberDomain, ""
 	if at := strings.LastIndex(r.URL.Path, "/edri.v1."); at > 0 { // the path of a member's advertised URL
 		r.URL.Path, r.URL.RawPath = r.URL.Path[at:], ""
 	}
@@ -79,7 +79,7 @@ func toMember(r *http.Request, id string) *http.Request {
 
 // dialMember connects to the API of a member, which may be this node.
 func (s *Server) dialMember(ctx context.Context, _, address string) (net.Conn, error) {
-	id, _, _ := strings.Cut(address, memberHost)
+	id, _, _ := strings.Cut(address, memberDomain)
 	if id != s.node.ServerID() {
 		return s.node.DialAPI(ctx, id)
 	}

@@ -88,7 +88,7 @@ type Server struct {
 	services     []Service
 	port         net.Listener
 	socket       net.Listener // nil: it could not be opened
-	members      fromMembers
+	members      memberListener
 	certs        *certificates    // nil: the node speaks no TLS
 	backupKeys   *encryption.Keys // nil: the node does not encrypt
 	clients      *connections
@@ -137,7 +137,7 @@ func New(cfg config.Config, opts Options) (*Server, error) {
 	}
 	s.port = port
 	s.cfg.Listen = port.Addr().String() // with the port that 0 stood for
-	s.members = fromMembers{newHanded(port.Addr())}
+	s.members = memberListener{newHandoffListener(port.Addr())}
 	if s.certs, err = openCertificates(cfg, s.machines.Access.Revoked, s.logger); err != nil {
 		return nil, errors.Join(err, port.Close())
 	}

@@ -20,7 +20,7 @@ func TestSilentReceiversShareTheMemoryOfPushes(t *testing.T) {
 	t.Parallel()
 	const pushes, events, eventBytes = 3, 20, 100_000
 	cfg := pushing(t)
-	cfg.PushMemory = 2 * (1 << 20)
+	cfg.PushMemory = 2 << 20
 	g := newGateOf(t, cfg)
 	var requests atomic.Int64
 	answer := make(chan struct{})

@@ -57,7 +57,7 @@ func TestReferenceOfTheSiteFile(t *testing.T) {
 func TestReferenceOfMetrics(t *testing.T) {
 	t.Parallel()
 	var own []string
-	for _, pattern := range []string{"server/*.go", "api/*.go", "server/api/internal/*/*.go"} {
+	for _, pattern := range []string{"server/*.go", "server/internal/metrics/*.go", "server/api/*.go", "server/api/internal/*/*.go"} {
 		inspect(t, pattern, "prometheus", func(_ string, call *ast.CallExpr) {
 			if entry := metricEntry(t, call); entry != "" {
 				own = append(own, entry)
@@ -68,7 +68,7 @@ func TestReferenceOfMetrics(t *testing.T) {
 	Check(t, "metrics.md", "edri", strings.Join(own, ""))
 
 	var raft []string
-	for name, help := range mapEntries(t, "server/metrics_raft.go", "raftHelp") {
+	for name, help := range mapEntries(t, "server/internal/metrics/raft_help.go", "raftHelp") {
 		raft = append(raft, fmt.Sprintf("### `%s`\n\n%s\n\n", name, Sentence(t, name, literals(help)[0])))
 	}
 	slices.Sort(raft)
@@ -80,8 +80,8 @@ func TestReferenceOfMetrics(t *testing.T) {
 func metricEntry(t *testing.T, call *ast.CallExpr) string {
 	t.Helper()
 	words := literals(call)
-	kind := strings.TrimSuffix(strings.TrimPrefix(callee(call), "prometheus.New"), "Vec")
-	if len(words) == 0 || !slices.Contains([]string{"gaugeDesc", "Gauge", "Counter", "Histogram"}, kind) {
+	kind := strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(callee(call), "metrics."), "prometheus.New"), "Vec")
+	if len(words) == 0 || !slices.Contains([]string{"GaugeDesc", "Gauge", "Counter", "Histogram"}, kind) {
 		return ""
 	}
 	name := "edri_" + strings.TrimPrefix(words[0], "edri_")

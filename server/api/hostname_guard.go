@@ -11,41 +11,41 @@ import (
 	"github.com/edri-io/edri/server/api/internal/apierror"
 )
 
-// GuardHosts keeps web pages from a node of this machine that they reach by a name of their
+// GuardHostnames keeps web pages from a node of this machine that they reach by a name of their
 // own, which they have point to the loopback interface (DNS rebinding): to the browser the
-// node is then a part of their site. A browser's request over loopback needs a host that no
+// node is then a part of their site. A browser's request over loopback needs a hostname that no
 // page can take: an address, localhost, or one of names; "*" stands for any. Programs are not
 // asked for it, because containers and proxies call a node by names that it does not know.
 //
-// A proxy on the node's machine needs its host in names if it passes on the browser's host. A node in a container
+// A proxy on the node's machine needs its hostname in names if it passes on the browser's hostname. A node in a container
 // cannot see that its port is published on loopback, so it does not make this check. http.CrossOriginProtection would
 // add nothing: writes already need a CORS preflight, which the node never allows.
-func GuardHosts(names []string, next http.Handler) http.Handler {
+func GuardHostnames(names []string, next http.Handler) http.Handler {
 	refuse := apierror.Refusal()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		host := hostname(r.Host)
-		if !overLoopback(r) || !fromBrowser(r) || isOwnHost(host, names) {
+		name := hostname(r.Host)
+		if !overLoopback(r) || !fromBrowser(r) || isOwnHostname(name, names) {
 			next.ServeHTTP(w, r)
 			return
 		}
-		refuse(w, r, event.Errorf(event.CodeDenied, "host %q: browsers may not reach this node by this name; to allow it, add it to the setting allow-hosts", host))
+		refuse(w, r, event.Errorf(event.CodeDenied, "host %q: browsers may not reach this node by this name; to allow it, add it to the setting allow-hosts", name))
 	})
 }
 
-// hostname returns the host of HOST or HOST:PORT, in lower case.
-func hostname(host string) string {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
+// hostname returns the name in HOST or HOST:PORT, in lower case.
+func hostname(address string) string {
+	if name, _, err := net.SplitHostPort(address); err == nil {
+		address = name
 	}
-	return strings.ToLower(strings.TrimSuffix(strings.Trim(host, "[]"), "."))
+	return strings.ToLower(strings.TrimSuffix(strings.Trim(address, "[]"), "."))
 }
 
-func isOwnHost(host string, names []string) bool {
-	if _, err := netip.ParseAddr(host); err == nil {
+func isOwnHostname(asked string, names []string) bool {
+	if _, err := netip.ParseAddr(asked); err == nil {
 		return true
 	}
-	return host == "localhost" || strings.HasSuffix(host, ".localhost") ||
-		slices.ContainsFunc(names, func(name string) bool { return name == "*" || hostname(name) == host })
+	return asked == "localhost" || strings.HasSuffix(asked, ".localhost") ||
+		slices.ContainsFunc(names, func(name string) bool { return name == "*" || hostname(name) == asked })
 }
 
 func overLoopback(r *http.Request) bool {

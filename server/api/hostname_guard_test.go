@@ -25,7 +25,7 @@ var senders = map[string]map[string]string{
 
 func TestBrowsersNeedAHostOfTheNode(t *testing.T) {
 	t.Parallel()
-	handler := GuardHosts([]string{"Dev.Box:7420", "edri.example.org"}, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	handler := GuardHostnames([]string{"Dev.Box:7420", "edri.example.org"}, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	ask := func(local, host, sender string) int {
 		r := httptest.NewRequest(http.MethodGet, "/v1/events", nil)
 		r.Host = host
@@ -56,7 +56,7 @@ func TestBrowsersNeedAHostOfTheNode(t *testing.T) {
 			}
 		}
 	}
-	handler = GuardHosts([]string{"*"}, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	handler = GuardHostnames([]string{"*"}, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	if got := ask("127.0.0.1", "shop.example", "browser, a write"); got != 200 {
 		t.Errorf("with *: got %d", got)
 	}

@@ -24,15 +24,15 @@ func checkListenAddress(s string) error {
 func CheckDialAddress(s string) error { return checkDialable(s, 1) }
 
 func checkDialable(s string, lowestPort uint64) error {
-	host, port, err := net.SplitHostPort(s)
+	hostname, port, err := net.SplitHostPort(s)
 	if err != nil {
 		return fmt.Errorf("%q is not HOST:PORT", s)
 	}
-	if isUnspecified(host) {
+	if isUnspecified(hostname) {
 		return fmt.Errorf("%q: others cannot dial a wildcard address; name one address", s)
 	}
-	if strings.ContainsAny(host, " =,/@") {
-		return fmt.Errorf("%q: %q is not a host", s, host)
+	if strings.ContainsAny(hostname, " =,/@") {
+		return fmt.Errorf("%q: %q is not a host", s, hostname)
 	}
 	return checkPort(s, port, lowestPort)
 }
@@ -74,24 +74,24 @@ func (c Config) Hostnames() []string {
 
 func isURL(s string) bool { return strings.Contains(s, "://") }
 
-func isUnspecified(host string) bool {
-	if host == "" {
+func isUnspecified(hostname string) bool {
+	if hostname == "" {
 		return true
 	}
-	ip, err := netip.ParseAddr(host)
+	ip, err := netip.ParseAddr(hostname)
 	return err == nil && ip.IsUnspecified()
 }
 
 // IsLoopback reports whether only this machine reaches the address. It is false for every host name
 // except localhost, since a name's address can change.
 func IsLoopback(address string) bool {
-	host, _, err := net.SplitHostPort(address)
+	hostname, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return false
 	}
-	if strings.EqualFold(host, "localhost") {
+	if strings.EqualFold(hostname, "localhost") {
 		return true
 	}
-	ip, err := netip.ParseAddr(host)
+	ip, err := netip.ParseAddr(hostname)
 	return err == nil && ip.Unmap().IsLoopback()
 }

@@ -151,8 +151,8 @@ func (c Config) SecretsDir() secrets.Dir {
 // BootstrapDelay returns consensus.Config.BootstrapDelay. A leader calls a silent member at least every two seconds. A
 // node that no other machine can reach starts at once, because development and tests create such nodes often.
 func (c *Config) BootstrapDelay() time.Duration {
-	host, _, _ := net.SplitHostPort(c.RaftAddress())
-	if host == "localhost" || net.ParseIP(host).IsLoopback() {
+	hostname, _, _ := net.SplitHostPort(c.RaftAddress())
+	if hostname == "localhost" || net.ParseIP(hostname).IsLoopback() {
 		return 0
 	}
 	return 3 * time.Second

@@ -17,7 +17,7 @@ const linksKey = "links"
 
 // Link is an entry of the list links in the YAML file.
 type Link struct {
-	Name   string
+	Name   string // in this cluster
 	From   string // first or now; empty: now
 	Config client.LinkConfig
 }

@@ -49,14 +49,14 @@ func (p *PushProxy) exceptions() []string {
 }
 
 // isDirect reports whether a URL's host is among the exceptions. It resolves no name.
-func (p *PushProxy) isDirect(host string) bool {
-	host = strings.ToLower(strings.TrimSuffix(host, "."))
-	address, _ := netip.ParseAddr(host) // no network contains the zero address
+func (p *PushProxy) isDirect(hostname string) bool {
+	hostname = strings.ToLower(strings.TrimSuffix(hostname, "."))
+	address, _ := netip.ParseAddr(hostname) // no network contains the zero address
 	return slices.ContainsFunc(p.exceptions(), func(entry string) bool {
 		if networks, err := remote.ParseProxies(entry); err == nil {
 			return networks[0].Contains(address)
 		}
-		return strings.HasSuffix("."+host, "."+strings.TrimPrefix(entry, "."))
+		return strings.HasSuffix("."+hostname, "."+strings.TrimPrefix(entry, "."))
 	})
 }
 

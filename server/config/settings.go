@@ -101,9 +101,9 @@ var settings = []Setting{
 		Doc: "accept connections without TLS, even from other machines; they are neither encrypted nor authenticated",
 		set: func(c *Config, s string) (err error) { c.Insecure, err = parseBool(s); return err },
 		get: func(c *Config) string { return strconv.FormatBool(c.Insecure) }},
-	count(MaxConnections, "10000", 1, 1_000_000, "maximum number of API connections, not counting those from this machine and other members",
+	count(connlimit.InAll, "10000", 1, 1_000_000, "maximum number of API connections, not counting those from this machine and other members",
 		func(c *Config) *int { return &c.MaxConnections }),
-	count(MaxConnectionsPerAddress, "2000", 1, 1_000_000, "maximum number of API connections from one address or IPv6 /64 network",
+	count(connlimit.PerAddress, "2000", 1, 1_000_000, "maximum number of API connections from one address or IPv6 /64 network",
 		func(c *Config) *int { return &c.MaxConnectionsPerAddress }),
 	interval("header-timeout", "10s", 10*time.Millisecond, 10*time.Minute, "time limit for the TLS handshake and for the headers of an API request",
 		func(c *Config) *time.Duration { return &c.HeaderTimeout }),
@@ -270,9 +270,3 @@ func formatNetworks(networks []netip.Prefix) string {
 }
 
 var levels = []slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}
-
-// Names of the limits, which are those of their settings.
-const (
-	MaxConnections           = connlimit.InAll
-	MaxConnectionsPerAddress = connlimit.PerAddress
-)

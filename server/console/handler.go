@@ -103,8 +103,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header.Set("Cross-Origin-Resource-Policy", "same-origin")
 	header.Set("Cross-Origin-Opener-Policy", "same-origin")
 	header.Set("Cache-Control", "no-store")
-	header.Set("Edri-Console", static().version)                                         // tells the script that no proxy has answered instead
-	if host := (&url.URL{Host: r.Host}).Hostname(); h.cfg.Private && !isLoopback(host) { // DNS rebinding; see api.GuardHosts
+	header.Set("Edri-Console", static().version)                                                 // tells the script that no proxy has answered instead
+	if hostname := (&url.URL{Host: r.Host}).Hostname(); h.cfg.Private && !isLoopback(hostname) { // DNS rebinding; see api.GuardHostnames
 		http.Error(w, "open the console at 127.0.0.1 or localhost", http.StatusForbidden)
 		return
 	}

@@ -12,7 +12,7 @@ import (
 // have relative addresses, and the script asks for the page again.
 const baseHeader = "Edri-Console-Base"
 
-// basePattern admits no other host, and nothing that HTML or a cookie would need to escape.
+// basePattern admits no other hostname, and nothing that HTML or a cookie would need to escape.
 var basePattern = regexp.MustCompile(`^(/[\w.~%@:+,=-]{1,100}){0,10}/$`)
 
 // baseOf returns the path that stands for Base in the browser.

@@ -19,7 +19,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// A browser sends a host's cookies to all its ports. So a program on another port can get the cookie,
+// A browser sends a hostname's cookies to all its ports. So a program on another port can get the cookie,
 // and a session has two halves:
 //
 //	cookie   a random key. HttpOnly: no script reads it.
@@ -47,7 +47,7 @@ func randomText() string { return rand.Text() + rand.Text() } // 52 characters, 
 // fragment, so a program that only fetches the address does not use it up.
 func (h *Handler) Invitation() string { return Base + "#code=" + h.code }
 
-// cookieName names a ticket's cookie, so that consoles on several ports of a host keep their cookies apart.
+// cookieName names a ticket's cookie, so that consoles on several ports of a hostname keep their cookies apart.
 func cookieName(ticket string) string {
 	hash := sha256.Sum256([]byte(ticket))
 	return cookiePrefix + hex.EncodeToString(hash[:6])
@@ -95,7 +95,7 @@ func lacksTicket(r *http.Request) bool {
 		slices.ContainsFunc(r.Cookies(), func(c *http.Cookie) bool { return strings.HasPrefix(c.Name, cookiePrefix) })
 }
 
-// originOf returns the page's origin. A proxy in front may have changed the request's host and scheme.
+// originOf returns the page's origin. A proxy in front may have changed the request's hostname and scheme.
 func originOf(r *http.Request) *url.URL {
 	if u, err := url.Parse(r.Header.Get("Origin")); err == nil && u.Host != "" {
 		return u
@@ -106,9 +106,9 @@ func originOf(r *http.Request) *url.URL {
 	return &url.URL{Scheme: "http", Host: r.Host}
 }
 
-func isLoopback(host string) bool {
-	address, err := netip.ParseAddr(host)
-	return err == nil && address.IsLoopback() || host == "localhost" || strings.HasSuffix(host, ".localhost")
+func isLoopback(hostname string) bool {
+	address, err := netip.ParseAddr(hostname)
+	return err == nil && address.IsLoopback() || hostname == "localhost" || strings.HasSuffix(hostname, ".localhost")
 }
 
 func newCookie(r *http.Request, name, value string) *http.Cookie {

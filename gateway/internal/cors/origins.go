@@ -53,9 +53,9 @@ func (o *Origins) Allow(r *http.Request) bool {
 		return true
 	}
 	// A proxy may have changed Host. A page of another origin cannot forge this header: it would need a preflight.
-	host, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Host"), ",")
+	hostname, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Host"), ",")
 	sent := *r
-	sent.Host = strings.TrimSpace(host)
+	sent.Host = strings.TrimSpace(hostname)
 	return sent.Host != "" && o.writes.Check(&sent) == nil
 }
 

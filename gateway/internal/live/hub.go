@@ -54,7 +54,7 @@ type Hub struct {
 	stopTail context.CancelCauseFunc
 	memory   memory
 	index    index
-	rooms    map[string]host
+	rooms    map[string]roomKeeper
 	// identity has the permissions of the hub's client; nil: not known yet.
 	identity *client.Identity
 	// moved is closed when the hub gets on, and then made again; nil: nobody waits.
@@ -96,7 +96,7 @@ func newHub(cfg Config) *Hub {
 		journal: journal{client: cfg.Client, slots: make(slots, maxJournalReads)},
 		memory:  memory{most: cfg.Memory},
 		index:   index{watchers: map[string]map[watcher]struct{}{}, lengths: map[int]int{}},
-		rooms:   map[string]host{},
+		rooms:   map[string]roomKeeper{},
 		sources: []string{idleSource},
 		asking:  make(slots, 1),
 		renders: make(slots, maxRenders),
@@ -220,7 +220,7 @@ func (h *Hub) beat() {
 	}
 }
 
-func (h *Hub) allRooms() []host {
+func (h *Hub) allRooms() []roomKeeper {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Collect(maps.Values(h.rooms))

@@ -41,11 +41,11 @@ type Page struct {
 // it, it gets all blocks at once. An event reset means that the page must be loaded again. Changes
 // that come fast are shown together, ten times a second at most.
 func (h *Hub) ServePage(w http.ResponseWriter, r *http.Request, o Options, p Page) {
-	h.serve(w, r, o, p.Channels, func(v *viewer, known bool) host {
+	h.serve(w, r, o, p.Channels, func(v *viewer, known bool) roomKeeper {
 		if !known {
 			v.at.Position = 0
 		}
-		return h.enter(pageName(p), p.Channels, func() host { return newPage(h, p, v.at) })
+		return h.enter(pageName(p), p.Channels, func() roomKeeper { return newPage(h, p, v.at) })
 	})
 }
 

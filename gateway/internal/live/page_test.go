@@ -71,7 +71,7 @@ func (s *stage) open(at event.Position) *screen {
 	client := &screen{}
 	v := &viewer{out: client, wake: make(chan struct{}, 1), at: ID{testEpoch, at}}
 	p := Page{Name: "x", Channels: []Channel{Stream("order")}, Render: s.render}
-	v.room = s.hub.enter(pageName(p), p.Channels, func() host { return newPage(s.hub, p, v.at) })
+	v.room = s.hub.enter(pageName(p), p.Channels, func() roomKeeper { return newPage(s.hub, p, v.at) })
 	s.hub.tasks.Go(func() { s.hub.attend(s.hub.ctx, v) })
 	synctest.Wait()
 	return client

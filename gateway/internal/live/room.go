@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/internal/format/sse"
 )
 
-// host is a room with its way to bring viewers up to date: a feed or a page.
-type host interface {
+// roomKeeper is a room with its way to bring viewers up to date: a feed or a page.
+type roomKeeper interface {
 	watcher
 	// catchUp writes to a viewer all that it has missed, and lets it join.
 	catchUp(ctx context.Context, v *viewer) error
@@ -34,7 +34,7 @@ func (r *room) base() *room { return r }
 
 // enter returns the room of a name, for one more viewer. If there is none, open makes it, under
 // the hub's lock.
-func (h *Hub) enter(name string, channels []Channel, open func() host) host {
+func (h *Hub) enter(name string, channels []Channel, open func() roomKeeper) roomKeeper {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	in, ok := h.rooms[name]

@@ -34,15 +34,15 @@ type Options struct {
 // reason. The client must then reload its data.
 func (h *Hub) ServeEvents(w http.ResponseWriter, r *http.Request, o Options, channels ...Channel) {
 	name := "events " + nameOf(channels)
-	h.serve(w, r, o, channels, func(*viewer, bool) host {
-		return h.enter(name, channels, func() host {
+	h.serve(w, r, o, channels, func(*viewer, bool) roomKeeper {
+		return h.enter(name, channels, func() roomKeeper {
 			return &feed{room: room{hub: h, name: name, channels: channels}}
 		})
 	})
 }
 
 // serve answers a request. enter returns the room of a viewer, who may be known by an id.
-func (h *Hub) serve(w http.ResponseWriter, r *http.Request, o Options, channels []Channel, enter func(v *viewer, known bool) host) {
+func (h *Hub) serve(w http.ResponseWriter, r *http.Request, o Options, channels []Channel, enter func(v *viewer, known bool) roomKeeper) {
 	if !h.begun() {
 		sse.Postpone(w) // the browser comes back to another gateway
 		return

@@ -25,7 +25,7 @@ const (
 // viewer is a client's connection. It must stay small, because a gateway has many idle ones. It belongs to
 // its room, or to one goroutine while it is outside.
 type viewer struct {
-	room host
+	room roomKeeper
 	out  output
 	// socket is written to without a goroutine; nil: a goroutine serves the viewer, which wake
 	// calls.

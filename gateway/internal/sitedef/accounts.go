@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/schema/check"
 )
 
-// HostOnly begins the name of a cookie that browsers take only over HTTPS, and only from the host itself.
+// HostOnly begins the name of a cookie that browsers take only over HTTPS, and only from exactly this hostname.
 // So neither a subdomain nor the network can give a visitor somebody else's session.
 const HostOnly = "__Host-"
 
@@ -63,7 +63,7 @@ type Accounts struct {
 	LoginPage string
 }
 
-// Cookie returns the name of the session's cookie. Sites on one host share a login if they share the bucket.
+// Cookie returns the name of the session's cookie. Sites on one hostname share a login if they share the bucket.
 func (a *Accounts) Cookie() string { return "edri-session-" + a.Bucket }
 
 func (l *loader) parseAccounts(r reader, of member) {

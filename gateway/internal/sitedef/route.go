@@ -330,5 +330,5 @@ func (rt *Route) PathOf(given eventdata.Fields) string {
 		}
 		return strings.Join(segments, "/")
 	})
-	return "/" + strings.TrimLeft(path, "/") // two slashes would lead to another host
+	return "/" + strings.TrimLeft(path, "/") // two slashes would lead to another hostname
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -214,7 +215,7 @@ func TestGuideHasEverySetting(t *testing.T) {
 	t.Parallel()
 	help, err := exec.CommandContext(t.Context(), harness.Binaries+"/edri-server", "run", "--help").Output()
 	harness.Must(t, err)
-	config, err := exec.CommandContext(t.Context(), harness.Binaries+"/edri-server", "run", "--print-config",
+	printed, err := exec.CommandContext(t.Context(), harness.Binaries+"/edri-server", "run", "--print-config",
 		"--node-id", "n1", "--data-dir", "n1", "--peers", "n1=127.0.0.1:7421").Output()
 	harness.Must(t, err)
 	var missing []string
@@ -225,7 +226,7 @@ func TestGuideHasEverySetting(t *testing.T) {
 		if line == nil || !isZero && !strings.Contains(line[1], s.Default) {
 			t.Errorf("the help has %q, want %+v", line, s)
 		}
-		if !regexp.MustCompile(`(?m)^(# )?` + s.Name + `:`).Match(config) {
+		if !regexp.MustCompile(`(?m)^(# )?` + s.Name + `:`).Match(printed) {
 			t.Errorf("--print-config does not print %s", s.Name)
 		}
 	}

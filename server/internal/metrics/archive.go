@@ -7,13 +7,13 @@ import (
 )
 
 var (
-	descArchiveWriting  = Desc("archive_writing", "1 if the archive (continuous backup) has a full copy of the data, and this cluster may write to the archive.")
-	descArchiveLag      = Desc("archive_lag_seconds", "Backup lag: age of the oldest write that a restore from the archive would still miss.")
-	descArchiveIndex    = Desc("archive_index", "Index of the last Raft log entry in the archive (continuous backup), or 0 if none is known.")
-	descArchiveHeld     = Desc("archive_held_bytes", "Size of the Raft log that waits for upload to the archive. Above 1 GiB, writes are dropped from the upload, which leaves a period that you cannot restore to.")
-	descArchiveUploaded = Desc("archive_uploaded_bytes_total", "Bytes that this node has uploaded to the archive.")
-	descArchiveFailures = Desc("archive_failures_total", "Number of failed attempts by this node to upload to or verify the archive (continuous backup).")
-	descArchiveGaps     = Desc("archive_gaps_total", "Number of times that this node left a gap in the archive, because no node still had the missing writes.")
+	descArchiveWriting  = GaugeDesc("archive_writing", "1 if the archive (continuous backup) has a full copy of the data, and this cluster may write to the archive.")
+	descArchiveLag      = GaugeDesc("archive_lag_seconds", "Backup lag: age of the oldest write that a restore from the archive would still miss.")
+	descArchiveIndex    = GaugeDesc("archive_index", "Index of the last Raft log entry in the archive (continuous backup), or 0 if none is known.")
+	descArchiveHeld     = GaugeDesc("archive_held_bytes", "Size of the Raft log that waits for upload to the archive. Above 1 GiB, writes are dropped from the upload, which leaves a period that you cannot restore to.")
+	descArchiveUploaded = GaugeDesc("archive_uploaded_bytes_total", "Bytes that this node has uploaded to the archive.")
+	descArchiveFailures = GaugeDesc("archive_failures_total", "Number of failed attempts by this node to upload to or verify the archive (continuous backup).")
+	descArchiveGaps     = GaugeDesc("archive_gaps_total", "Number of times that this node left a gap in the archive, because no node still had the missing writes.")
 )
 
 // archiveCollector has series only on a node with an archive.

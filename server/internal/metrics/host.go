@@ -7,8 +7,8 @@ import (
 )
 
 var (
-	descHostWorkers = Desc("host_workers", "Number of SDK workers, such as Python and TypeScript workers, that are connected to this node.")
-	descHostBytes   = Desc("host_bytes", "Approximate memory that this node uses for its connected SDK workers.")
+	descHostWorkers = GaugeDesc("host_workers", "Number of SDK workers, such as Python and TypeScript workers, that are connected to this node.")
+	descHostBytes   = GaugeDesc("host_bytes", "Approximate memory that this node uses for its connected SDK workers.")
 )
 
 type hostCollector struct{ host *host.Host }

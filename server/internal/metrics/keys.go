@@ -14,9 +14,9 @@ type keysCollector struct{ node *consensus.Node }
 var _ prometheus.Collector = (*keysCollector)(nil)
 
 var (
-	descBuckets    = Desc("kv_buckets", "Number of buckets in the key-value store.")
-	descKeys       = Desc("kv_keys", "Number of keys in all buckets.")
-	descValueBytes = Desc("kv_value_bytes", "Total size of the current values in the key-value store, without earlier revisions.")
+	descBuckets    = GaugeDesc("kv_buckets", "Number of buckets in the key-value store.")
+	descKeys       = GaugeDesc("kv_keys", "Number of keys in all buckets.")
+	descValueBytes = GaugeDesc("kv_value_bytes", "Total size of the current values in the key-value store, without earlier revisions.")
 )
 
 // Describe implements prometheus.Collector.

@@ -19,12 +19,12 @@ type linksCollector struct {
 var _ prometheus.Collector = (*linksCollector)(nil)
 
 var (
-	descLinkUp      = Desc("link_up", "1 if the link to another cluster is connected, and no rejected event blocks it. All links that the caller may not read count as one link without a name.", "link")
-	descLinkPaused  = Desc("link_paused", "1 if the link is paused.", "link")
-	descLinkBehind  = Desc("link_lag_positions", "Replication lag: number of events in the source cluster from the oldest uncopied event onwards, including events that the link does not select.", "link", "direction")
-	descLinkOldest  = Desc("link_oldest_event_seconds", "Age of the oldest event that the link has yet to copy, or 0.", "link", "direction")
-	descLinkEvents  = Desc("link_events_total", "Number of events that the link has copied.", "link", "direction")
-	descLinkTraffic = Desc("link_bytes_total", "Compressed size of the events that the link has copied.", "link", "direction")
+	descLinkUp      = GaugeDesc("link_up", "1 if the link to another cluster is connected, and no rejected event blocks it. All links that the caller may not read count as one link without a name.", "link")
+	descLinkPaused  = GaugeDesc("link_paused", "1 if the link is paused.", "link")
+	descLinkBehind  = GaugeDesc("link_lag_positions", "Replication lag: number of events in the source cluster from the oldest uncopied event onwards, including events that the link does not select.", "link", "direction")
+	descLinkOldest  = GaugeDesc("link_oldest_event_seconds", "Age of the oldest event that the link has yet to copy, or 0.", "link", "direction")
+	descLinkEvents  = GaugeDesc("link_events_total", "Number of events that the link has copied.", "link", "direction")
+	descLinkTraffic = GaugeDesc("link_bytes_total", "Compressed size of the events that the link has copied.", "link", "direction")
 )
 
 // Describe implements prometheus.Collector.

@@ -14,34 +14,34 @@ type nodeCollector struct {
 
 var _ prometheus.Collector = (*nodeCollector)(nil)
 
-// Desc describes a series. It adds the prefix edri_ to the name.
-func Desc(name, help string, labels ...string) *prometheus.Desc {
+// GaugeDesc describes a series. It adds the prefix edri_ to the name.
+func GaugeDesc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("edri_"+name, help, labels, nil)
 }
 
 var (
-	descBuild     = Desc("build_info", "Always 1. The labels give the version and the source revision of the node's binary.", "version", "revision")
-	descReady     = Desc("ready", "1 if the node is ready for requests: it knows the leader, has caught up, and is a voting member.")
-	descLeader    = Desc("leader", "1 if the node is the leader.")
-	descTerm      = Desc("term", "Current Raft term, which increases with every leader election.")
-	descCommitted = Desc("commit_index", "Raft index of the last committed entry.")
-	descApplied   = Desc("applied_index", "Index of the last Raft log entry that this node has applied to its database.")
-	descDurable   = Desc("durable_index", "Index of the last Raft log entry whose changes this node has flushed to its database on disk.")
-	descFirst     = Desc("journal_first_position", "Position of the first readable event.")
-	descLast      = Desc("journal_last_position", "Position of the last event in the event history, or 0 if there is no event yet.")
-	descWindow    = Desc("dedup_window_seconds", "Age of the oldest event in the deduplication window, within which a repeated event is recognized.")
-	descMembers   = Desc("members", "Number of cluster members that this node knows.")
-	descAlarms    = Desc("alarms", "Number of active alarms on this node.")
-	descAge       = Desc("pulse_age_seconds", "Time since this node received a health report from the given cluster member.", "member")
-	descSkew      = Desc("clock_skew_seconds", "How far a node's clock is ahead of the median clock of the voting nodes.", "member")
-	descFeature   = Desc("feature_level", "The cluster's feature level, which rises after all nodes are upgraded.")
-	descDiverged  = Desc("state_diverged", "1 if this node and another node have different data after applying the same writes.")
-	descPaused    = Desc("paused", "1 if the cluster was restored with --paused and is not resumed yet.")
-	descBinary    = Desc("binary_feature_level", "Highest feature level that a node's binary supports.", "member")
-	descHashed    = Desc("state_hash_index", "Raft index at which a node last hashed its state for comparison with other nodes, or 0.", "member")
-	descDiskFree  = Desc("disk_free_bytes", "Free space on the disk that holds a node's data directory.", "member")
-	descReserve   = Desc("disk_reserve_bytes", "Disk space that a node must keep free (the setting disk-reserve).", "member")
-	descStalled   = Desc("stalled", "1 if a node's write to its Raft log hangs.", "member")
+	descBuild     = GaugeDesc("build_info", "Always 1. The labels give the version and the source revision of the node's binary.", "version", "revision")
+	descReady     = GaugeDesc("ready", "1 if the node is ready for requests: it knows the leader, has caught up, and is a voting member.")
+	descLeader    = GaugeDesc("leader", "1 if the node is the leader.")
+	descTerm      = GaugeDesc("term", "Current Raft term, which increases with every leader election.")
+	descCommitted = GaugeDesc("commit_index", "Raft index of the last committed entry.")
+	descApplied   = GaugeDesc("applied_index", "Index of the last Raft log entry that this node has applied to its database.")
+	descDurable   = GaugeDesc("durable_index", "Index of the last Raft log entry whose changes this node has flushed to its database on disk.")
+	descFirst     = GaugeDesc("journal_first_position", "Position of the first readable event.")
+	descLast      = GaugeDesc("journal_last_position", "Position of the last event in the event history, or 0 if there is no event yet.")
+	descWindow    = GaugeDesc("dedup_window_seconds", "Age of the oldest event in the deduplication window, within which a repeated event is recognized.")
+	descMembers   = GaugeDesc("members", "Number of cluster members that this node knows.")
+	descAlarms    = GaugeDesc("alarms", "Number of active alarms on this node.")
+	descAge       = GaugeDesc("pulse_age_seconds", "Time since this node received a health report from the given cluster member.", "member")
+	descSkew      = GaugeDesc("clock_skew_seconds", "How far a node's clock is ahead of the median clock of the voting nodes.", "member")
+	descFeature   = GaugeDesc("feature_level", "The cluster's feature level, which rises after all nodes are upgraded.")
+	descDiverged  = GaugeDesc("state_diverged", "1 if this node and another node have different data after applying the same writes.")
+	descPaused    = GaugeDesc("paused", "1 if the cluster was restored with --paused and is not resumed yet.")
+	descBinary    = GaugeDesc("binary_feature_level", "Highest feature level that a node's binary supports.", "member")
+	descHashed    = GaugeDesc("state_hash_index", "Raft index at which a node last hashed its state for comparison with other nodes, or 0.", "member")
+	descDiskFree  = GaugeDesc("disk_free_bytes", "Free space on the disk that holds a node's data directory.", "member")
+	descReserve   = GaugeDesc("disk_reserve_bytes", "Disk space that a node must keep free (the setting disk-reserve).", "member")
+	descStalled   = GaugeDesc("stalled", "1 if a node's write to its Raft log hangs.", "member")
 )
 
 // Describe implements prometheus.Collector.

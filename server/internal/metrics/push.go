@@ -13,10 +13,10 @@ type pushCollector struct {
 }
 
 var (
-	descPushes = Desc("push_requests_total",
+	descPushes = GaugeDesc("push_requests_total",
 		"Number of HTTP pushes from this node, by outcome: succeeded, failed, or returned (the receiver was down, so no attempt was counted).", "subscription", "outcome")
-	descPushSeconds = Desc("push_seconds_total", "Total duration of the HTTP pushes from this node.", "subscription")
-	descPushDown    = Desc("push_down", "1 if events are waiting because this node cannot deliver them to the subscription's push URL.", "subscription")
+	descPushSeconds = GaugeDesc("push_seconds_total", "Total duration of the HTTP pushes from this node.", "subscription")
+	descPushDown    = GaugeDesc("push_down", "1 if events are waiting because this node cannot deliver them to the subscription's push URL.", "subscription")
 )
 
 // Describe implements prometheus.Collector.

@@ -18,10 +18,10 @@ type queuesCollector struct {
 }
 
 var (
-	descQueueWaiting = Desc("queue_waiting", "Number of runs and steps that wait in the queue. Read this metric from the leader.", "queue")
-	descQueueHeld    = Desc("queue_held", "Number of runs and steps that currently count towards the queue's concurrency limit. Read this metric from the leader.", "queue")
-	descQueueOldest  = Desc("queue_oldest_wait_seconds", "How long the oldest run or step has waited in the queue. Read this metric from the leader.", "queue")
-	descQueueGranted = Desc("queue_granted_total", "Number of times that the queue has let a run or step start. Read this metric from the leader.", "queue")
+	descQueueWaiting = GaugeDesc("queue_waiting", "Number of runs and steps that wait in the queue. Read this metric from the leader.", "queue")
+	descQueueHeld    = GaugeDesc("queue_held", "Number of runs and steps that currently count towards the queue's concurrency limit. Read this metric from the leader.", "queue")
+	descQueueOldest  = GaugeDesc("queue_oldest_wait_seconds", "How long the oldest run or step has waited in the queue. Read this metric from the leader.", "queue")
+	descQueueGranted = GaugeDesc("queue_granted_total", "Number of times that the queue has let a run or step start. Read this metric from the leader.", "queue")
 )
 
 // Describe implements prometheus.Collector.

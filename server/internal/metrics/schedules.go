@@ -17,14 +17,14 @@ type timesCollector struct {
 var _ prometheus.Collector = (*timesCollector)(nil)
 
 var (
-	descSchedules     = Desc("schedule_schedules", "Number of schedules, including paused and ended schedules.")
-	descFired         = Desc("schedule_fired_total", "Number of scheduled actions that this node executed as the leader, by action: append, request, keys or start.", "action")
-	descLate          = Desc("schedule_late_total", "Number of scheduled actions that ran more than 1 s late.", "action")
-	descSkipped       = Desc("schedule_skipped_total", "Number of scheduled actions skipped because the previous action was still running.", "action")
-	descMissed        = Desc("schedule_missed_total", "Number of scheduled actions that were due while the cluster had no leader, and were not run later.", "action")
-	descFailed        = Desc("schedule_failed_total", "Number of scheduled actions that failed.", "action")
-	descTimersPending = Desc("timers_pending", "Number of pending timers for delayed events, expiring keys, deadlines and retries, counted up to 100,000.")
-	descTimersOverdue = Desc("timers_overdue", "Number of timers, such as delayed events and key expiries, that are due but have not fired yet.")
+	descSchedules     = GaugeDesc("schedule_schedules", "Number of schedules, including paused and ended schedules.")
+	descFired         = GaugeDesc("schedule_fired_total", "Number of scheduled actions that this node executed as the leader, by action: append, request, keys or start.", "action")
+	descLate          = GaugeDesc("schedule_late_total", "Number of scheduled actions that ran more than 1 s late.", "action")
+	descSkipped       = GaugeDesc("schedule_skipped_total", "Number of scheduled actions skipped because the previous action was still running.", "action")
+	descMissed        = GaugeDesc("schedule_missed_total", "Number of scheduled actions that were due while the cluster had no leader, and were not run later.", "action")
+	descFailed        = GaugeDesc("schedule_failed_total", "Number of scheduled actions that failed.", "action")
+	descTimersPending = GaugeDesc("timers_pending", "Number of pending timers for delayed events, expiring keys, deadlines and retries, counted up to 100,000.")
+	descTimersOverdue = GaugeDesc("timers_overdue", "Number of timers, such as delayed events and key expiries, that are due but have not fired yet.")
 )
 
 // Describe implements prometheus.Collector.

@@ -7,10 +7,10 @@ import (
 )
 
 var (
-	descScrubBytes    = Desc("scrub_bytes_total", "Bytes read by the background check for data corruption (the scrub).")
-	descScrubRounds   = Desc("scrub_rounds_total", "Number of completed background checks for data corruption.")
-	descScrubDamaged  = Desc("scrub_damaged_total", "Number of corrupt files that the background check has found.")
-	descScrubComplete = Desc("scrub_complete_timestamp_seconds", "Unix time of the last complete background check for data corruption.")
+	descScrubBytes    = GaugeDesc("scrub_bytes_total", "Bytes read by the background check for data corruption (the scrub).")
+	descScrubRounds   = GaugeDesc("scrub_rounds_total", "Number of completed background checks for data corruption.")
+	descScrubDamaged  = GaugeDesc("scrub_damaged_total", "Number of corrupt files that the background check has found.")
+	descScrubComplete = GaugeDesc("scrub_complete_timestamp_seconds", "Unix time of the last complete background check for data corruption.")
 )
 
 // collectScrub tells how far the background scrub is.
@@ -27,7 +27,7 @@ func collectScrub(ch chan<- prometheus.Metric, s consensus.Scrub) {
 	}
 }
 
-var descQuarantined = Desc("quarantined_items", "Number of corrupt files and directories in the node's quarantine directory.")
+var descQuarantined = GaugeDesc("quarantined_items", "Number of corrupt files and directories in the node's quarantine directory.")
 
 // quarantineCollector counts the node's quarantine at each scrape.
 type quarantineCollector struct{ node *consensus.Node }

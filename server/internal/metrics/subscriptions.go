@@ -20,16 +20,16 @@ type subscriptionsCollector struct {
 var _ prometheus.Collector = (*subscriptionsCollector)(nil)
 
 var (
-	descLag            = Desc("subscription_lag_positions", "Consumer lag: number of events in the cluster from the subscription's oldest unfinished event onwards, including events that the filter does not select.", "subscription")
-	descOldestEvent    = Desc("subscription_oldest_event_seconds", "Consumer lag in time: the age of the subscription's oldest unfinished event, or 0.", "subscription")
-	descOldestAttempts = Desc("subscription_oldest_event_attempts", "Number of failed attempts to handle the subscription's oldest unfinished event.", "subscription")
-	descAttempts       = Desc("subscription_attempts_total", "Number of finished delivery attempts, by outcome: succeeded (ack, skip) or failed (nak, park, lost).", "subscription", "outcome")
-	descItsDeadLetters = Desc("subscription_dead_letters_total", "Events of the subscription that became dead letters.", "subscription")
-	descLastDead       = Desc("subscription_last_dead_letter_timestamp_seconds", "Time at which the subscription's last dead letter was made, or 0 if it has none.", "subscription")
-	descItsMembers     = Desc("subscription_members", "Number of connected consumers (members) of the subscription.", "subscription")
-	descIsPaused       = Desc("subscription_paused", "1 if the subscription is paused.", "subscription")
-	descIsStuck        = Desc("subscription_stuck", "1 if the subscription has waiting events, but its consumers have finished no event for 5 minutes.", "subscription")
-	descIsBlocked      = Desc("subscription_blocked", "1 if the subscription has reached its limit of pending events (max_pending).", "subscription")
+	descLag            = GaugeDesc("subscription_lag_positions", "Consumer lag: number of events in the cluster from the subscription's oldest unfinished event onwards, including events that the filter does not select.", "subscription")
+	descOldestEvent    = GaugeDesc("subscription_oldest_event_seconds", "Consumer lag in time: the age of the subscription's oldest unfinished event, or 0.", "subscription")
+	descOldestAttempts = GaugeDesc("subscription_oldest_event_attempts", "Number of failed attempts to handle the subscription's oldest unfinished event.", "subscription")
+	descAttempts       = GaugeDesc("subscription_attempts_total", "Number of finished delivery attempts, by outcome: succeeded (ack, skip) or failed (nak, park, lost).", "subscription", "outcome")
+	descItsDeadLetters = GaugeDesc("subscription_dead_letters_total", "Events of the subscription that became dead letters.", "subscription")
+	descLastDead       = GaugeDesc("subscription_last_dead_letter_timestamp_seconds", "Time at which the subscription's last dead letter was made, or 0 if it has none.", "subscription")
+	descItsMembers     = GaugeDesc("subscription_members", "Number of connected consumers (members) of the subscription.", "subscription")
+	descIsPaused       = GaugeDesc("subscription_paused", "1 if the subscription is paused.", "subscription")
+	descIsStuck        = GaugeDesc("subscription_stuck", "1 if the subscription has waiting events, but its consumers have finished no event for 5 minutes.", "subscription")
+	descIsBlocked      = GaugeDesc("subscription_blocked", "1 if the subscription has reached its limit of pending events (max_pending).", "subscription")
 )
 
 // Describe implements prometheus.Collector.

@@ -12,11 +12,11 @@ type tunnelsCollector struct{ tunnels *tunnels.Tunnels }
 var _ prometheus.Collector = tunnelsCollector{}
 
 var (
-	descTunnels       = Desc("tunnels", "Number of open tunnels, by kind: live, or kept (with stored messages). Read this metric from the leader.", "kind")
-	descTunnelRelayed = Desc("tunnel_relayed_bytes_total", "Bytes that this node has relayed for live tunnels, which do not store their messages.")
-	descTunnelQueued  = Desc("tunnel_queued_bytes", "Size of the tunnel packets that wait on this node for their receivers.")
-	descTunnelDropped = Desc("tunnel_dropped_packets_total", "Number of tunnel packets dropped because a buffer was full. Their senders resend them.")
-	descTunnelLost    = Desc("tunnel_lost_ends_total", "Number of tunnel callers and handlers that did not reconnect in time, while this node was the leader.")
+	descTunnels       = GaugeDesc("tunnels", "Number of open tunnels, by kind: live, or kept (with stored messages). Read this metric from the leader.", "kind")
+	descTunnelRelayed = GaugeDesc("tunnel_relayed_bytes_total", "Bytes that this node has relayed for live tunnels, which do not store their messages.")
+	descTunnelQueued  = GaugeDesc("tunnel_queued_bytes", "Size of the tunnel packets that wait on this node for their receivers.")
+	descTunnelDropped = GaugeDesc("tunnel_dropped_packets_total", "Number of tunnel packets dropped because a buffer was full. Their senders resend them.")
+	descTunnelLost    = GaugeDesc("tunnel_lost_ends_total", "Number of tunnel callers and handlers that did not reconnect in time, while this node was the leader.")
 )
 
 // Describe implements prometheus.Collector.

@@ -16,16 +16,16 @@ type workflowsCollector struct {
 var _ prometheus.Collector = (*workflowsCollector)(nil)
 
 var (
-	descRuns            = Desc("workflow_runs", "Number of stored workflow runs, by status: ended or running. The value for running includes paused runs, and is capped at 100,000.", "status")
-	descWorkflowWorkers = Desc("workflow_workers", "Number of open sessions of workflow workers. Read this metric from the leader.")
-	descWorkflowReady   = Desc("workflow_ready", "Number of workflow runs that wait for a worker. Read this metric from the leader.")
-	descPausedRuns      = Desc("workflow_paused", "Number of paused workflow runs, by cause: failure, or request (somebody paused the run). Read this metric from the leader.", "by")
-	descFailingSteps    = Desc("workflow_failing_steps", "Number of workflow steps that are being retried. Read this metric from the leader.")
-	descUnresolved      = Desc("workflow_unresolved_failures", "Number of runs that failed, timed out or left unfinished work, and that nobody has retried, reset or dismissed. A run does not count if its only problem is a call that a cancel, a termination or a reset has interrupted. Read this metric from the leader.")
-	descForgottenRuns   = Desc("workflow_forgotten_failures", "Number of failed workflow runs that retention deleted before anybody retried or dismissed them. Clear the count with 'edri workflow dismiss-forgotten'.")
-	descRunFailures     = Desc("workflow_runs_failed_total", "Number of workflow runs that failed or timed out. Every node counts the same runs.")
-	descStepFailures    = Desc("workflow_step_failures_total", "Number of failed attempts of workflow steps. Every node counts the same attempts.")
-	descAdvances        = Desc("workflow_advances_total", "Number of times that workers recorded the progress of a run, including repeated writes.")
+	descRuns            = GaugeDesc("workflow_runs", "Number of stored workflow runs, by status: ended or running. The value for running includes paused runs, and is capped at 100,000.", "status")
+	descWorkflowWorkers = GaugeDesc("workflow_workers", "Number of open sessions of workflow workers. Read this metric from the leader.")
+	descWorkflowReady   = GaugeDesc("workflow_ready", "Number of workflow runs that wait for a worker. Read this metric from the leader.")
+	descPausedRuns      = GaugeDesc("workflow_paused", "Number of paused workflow runs, by cause: failure, or request (somebody paused the run). Read this metric from the leader.", "by")
+	descFailingSteps    = GaugeDesc("workflow_failing_steps", "Number of workflow steps that are being retried. Read this metric from the leader.")
+	descUnresolved      = GaugeDesc("workflow_unresolved_failures", "Number of runs that failed, timed out or left unfinished work, and that nobody has retried, reset or dismissed. A run does not count if its only problem is a call that a cancel, a termination or a reset has interrupted. Read this metric from the leader.")
+	descForgottenRuns   = GaugeDesc("workflow_forgotten_failures", "Number of failed workflow runs that retention deleted before anybody retried or dismissed them. Clear the count with 'edri workflow dismiss-forgotten'.")
+	descRunFailures     = GaugeDesc("workflow_runs_failed_total", "Number of workflow runs that failed or timed out. Every node counts the same runs.")
+	descStepFailures    = GaugeDesc("workflow_step_failures_total", "Number of failed attempts of workflow steps. Every node counts the same attempts.")
+	descAdvances        = GaugeDesc("workflow_advances_total", "Number of times that workers recorded the progress of a run, including repeated writes.")
 )
 
 // Describe implements prometheus.Collector.

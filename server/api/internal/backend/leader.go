@@ -27,12 +27,12 @@ const epochHeader = "Edri-Epoch"
 // how long it may take to answer, or to take a connection.
 const leaderPing = 3 * time.Second
 
-// MemberHost ends the host names that stand for members by their server ids. No real host has
+// MemberDomain ends the hostnames that stand for members by their server ids. No real hostname has
 // such a name (RFC 6761).
-const MemberHost = ".member.invalid"
+const MemberDomain = ".member.invalid"
 
 // NewLeaderClient returns the client that passes calls on to the leader, over the raft port
-// where the host names a member.
+// where the hostname names a member.
 func NewLeaderClient(node Node) *http.Client {
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
@@ -41,8 +41,8 @@ func NewLeaderClient(node Node) *http.Client {
 	return &http.Client{Transport: leaderTransport{&http.Transport{
 		Protocols: protocols,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			host, _, err := net.SplitHostPort(address)
-			if id, ok := strings.CutSuffix(host, MemberHost); ok && err == nil {
+			hostname, _, err := net.SplitHostPort(address)
+			if id, ok := strings.CutSuffix(hostname, MemberDomain); ok && err == nil {
 				return node.DialAPI(ctx, id)
 			}
 			return dialer.DialContext(ctx, network, address)
@@ -75,7 +75,7 @@ func (s *Service) LeaderElsewhere(header http.Header) (url string, err error) {
 	if id == "" || id == s.Config.Node.ServerID() || header.Get(ProxiedHeader) != "" {
 		return "", nil
 	}
-	return "http://" + id + MemberHost, nil
+	return "http://" + id + MemberDomain, nil
 }
 
 // A new leader takes commits, and says that it is ready, a moment before its router and its engine

@@ -58,7 +58,7 @@ func keepPeerStreams(s *backend.Service) {
 
 func keepPeerStream(ctx context.Context, s *backend.Service, serverID string) {
 	client := connect.NewClient[packetsFrame, packetsFrame](
-		abort.Client{Next: s.Members}, "http://"+serverID+backend.MemberHost+rpcnames.TunnelsConnectProcedure, backend.LeaderOptions)
+		abort.Client{Next: s.Members}, "http://"+serverID+backend.MemberDomain+rpcnames.TunnelsConnectProcedure, backend.LeaderOptions)
 	for ctx.Err() == nil {
 		err := runPeerStream(ctx, s, serverID, client)
 		s.Config.Logger.Debug("a peer stream of tunnels has ended", "member", serverID, "error", err)

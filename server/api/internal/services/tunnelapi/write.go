@@ -73,7 +73,7 @@ func writeTunnelAt(ctx context.Context, s *backend.Service, serverID string, f *
 	request := connect.NewRequest(f)
 	s.PassedOn(ctx, request.Header())
 	_, err := connect.NewClient[wire.Frame[edriv1.WriteTunnelRequest], edriv1.WriteTunnelResponse](
-		s.Members, "http://"+serverID+backend.MemberHost+rpcnames.TunnelsWriteProcedure, backend.LeaderOptions).CallUnary(ctx, request)
+		s.Members, "http://"+serverID+backend.MemberDomain+rpcnames.TunnelsWriteProcedure, backend.LeaderOptions).CallUnary(ctx, request)
 	if err != nil && wire.ErrorDetail(err) == nil && ctx.Err() == nil {
 		return event.Errorf(event.CodeOutcomeUnknown, "the node of the tunnel's handler did not answer; send the frame again")
 	}
