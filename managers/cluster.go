@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 )
 
 // Cluster is the part of a cluster that a manager uses. Package client implements it for a
@@ -159,8 +159,8 @@ type Settlement struct {
 	Reason string
 	// Delay of a Nak; 0: use the subscription's backoff.
 	Delay time.Duration
-	// Hosted is set only by the members within a node. Programs leave it zero.
-	Hosted hosted.Settlement
+	// InNode is set only by the members within a node. Programs leave it zero.
+	InNode nodeconsumer.Settlement
 }
 
 // Effects are the changes of a handler, all in one commit with the acknowledgement.

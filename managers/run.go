@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 )
 
 // upgradePause is the time between a manager's attempts while the nodes are too old.
@@ -234,7 +234,7 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 	ctx = context.WithValue(ctx, deliveryKey{}, &d)
 	effects, err := r.call(ctx, &d)
 	if effects.ops != nil {
-		return Settlement{Verb: Ack, Hosted: hosted.Commit(effects.ops)}
+		return Settlement{Verb: Ack, InNode: nodeconsumer.Commit(effects.ops)}
 	}
 	if err == nil {
 		effects, err = origin{source: r.cfg.Source, delivery: &d}.complete(effects)
@@ -244,7 +244,7 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 		return Settlement{Verb: Ack, Effects: effects}
 	}
 	if isHostStopping(err) || errors.Is(err, errDeclined) {
-		return Settlement{Verb: Nak, Hosted: hosted.GiveBack()}
+		return Settlement{Verb: Nak, InNode: nodeconsumer.GiveBack()}
 	}
 	s := settlementOf(ctx, err)
 	switch {

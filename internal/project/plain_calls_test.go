@@ -14,7 +14,7 @@ import (
 )
 
 // sharedPackages pass values between packages that they cannot import, which invites the type any.
-var sharedPackages = []string{"foreign", "hosted", "frames"}
+var sharedPackages = []string{"foreign", "nodeconsumer", "frames"}
 
 // A reader must be able to follow each call between packages by "go to definition".
 func TestPackagesMeetThroughTypedCalls(t *testing.T) {
@@ -38,7 +38,7 @@ func TestPackagesMeetThroughTypedCalls(t *testing.T) {
 	slices.Sort(forHosts)
 	want := []string{"managers.DecodeForeignEffects", "managers.JoinForeign", "managers.Settlement", "workflows.DefineForeign"}
 	if !slices.Equal(forHosts, want) {
-		t.Errorf("the public names with types of foreign or hosted are %v, want %v", forHosts, want)
+		t.Errorf("the public names with types of foreign or nodeconsumer are %v, want %v", forHosts, want)
 	}
 }
 
@@ -150,11 +150,11 @@ func declaredFields(root ast.Node) (fields []*ast.Field) {
 	return fields
 }
 
-// exportedForHosts returns the exported functions and types that show a type of foreign or hosted. It trims f.
+// exportedForHosts returns the exported functions and types that show a type of foreign or nodeconsumer. It trims f.
 func exportedForHosts(f *ast.File) (names []string) {
 	isForHosts := func(field *ast.Field) bool {
 		typ := types.ExprString(field.Type)
-		return strings.Contains(typ, "foreign.") || strings.Contains(typ, "hosted.")
+		return strings.Contains(typ, "foreign.") || strings.Contains(typ, "nodeconsumer.")
 	}
 	ast.FileExports(f)
 	for n := range ast.Preorder(f) {

@@ -140,7 +140,7 @@ func (h *harness) deliver(k managers.Consumer, d managers.Delivery) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, k.Timeout)
 	defer cancel()
-	if s := k.Handle(ctx, d); s.Hosted.GivesBack() {
+	if s := k.Handle(ctx, d); s.InNode.GivesBack() {
 		h.put(d)
 	} else {
 		h.change(func() { h.settled = append(h.settled, s) })

@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/webhook"
-	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -200,7 +200,7 @@ func (m *Member) handle(ctx, cut context.Context, d *managers.Delivery) (manager
 	switch {
 	case down != nil || err != nil && cut.Err() != nil:
 		m.status.Returned++
-		return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}, down
+		return managers.Settlement{Verb: managers.Nak, InNode: nodeconsumer.GiveBack()}, down
 	case err != nil:
 		m.status.Failed++
 		return managers.Settlement{Verb: managers.Nak, Reason: err.Error()}, nil

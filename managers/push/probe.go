@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -39,7 +39,7 @@ func probing(member context.Context, k managers.Consumer, refused event.Position
 	handle := k.Handle
 	k.Handle = func(ctx context.Context, d managers.Delivery) managers.Settlement {
 		if chosen.Swap(true) {
-			return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
+			return managers.Settlement{Verb: managers.Nak, InNode: nodeconsumer.GiveBack()}
 		}
 		leave()
 		return handle(ctx, d)

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
-	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/router"
 )
@@ -31,7 +31,7 @@ const (
 
 // giveBack returns a request to its subscription without counting an attempt. The leader decides what becomes of the
 // request.
-var giveBack = managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
+var giveBack = managers.Settlement{Verb: managers.Nak, InNode: nodeconsumer.GiveBack()}
 
 // requestSide is one of the two clusters between which a link forwards requests.
 type requestSide struct {

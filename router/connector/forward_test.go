@@ -96,7 +96,7 @@ func TestAForwarderFailsARequestOnlyAfterItsWithdrawal(t *testing.T) {
 				if log := strings.Join(s.log, ", "); log != c.want || got.Verb != c.verb {
 					t.Errorf("got %q and verb %d, want %q and %d", log, got.Verb, c.want, c.verb)
 				}
-				if got.Verb == managers.Nak && !got.Hosted.GivesBack() {
+				if got.Verb == managers.Nak && !got.InNode.GivesBack() {
 					t.Error("the attempt is counted, want the delivery given back")
 				}
 			})

@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/internal/format/reasons"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -61,13 +61,13 @@ func (c *conn) join() (err error) {
 //
 // A deleted subscription ends the connection only if the worker has no other work.
 func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run func(func() error)) {
-	ctx = hosted.WithInstance(ctx, c.hello.Instance)
+	ctx = nodeconsumer.WithInstance(ctx, c.hello.Instance)
 	joins := make(chan struct{}, len(c.hello.Subscriptions))
 	var work atomic.Int64 // the workflows, and the subscriptions that still exist
 	work.Store(int64(len(c.hello.Subscriptions) + len(c.hello.Workflows)))
 	for i, s := range c.hello.Subscriptions {
 		joined := sync.OnceFunc(func() { joins <- struct{}{} })
-		ctx := hosted.WithJoined(ctx, joined)
+		ctx := nodeconsumer.WithJoined(ctx, joined)
 		run(func() error {
 			deliveries, ok := cluster.(managers.Cluster)
 			if !ok {

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/frames"
-	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -106,22 +106,22 @@ func (m *member) work(w *worker) {
 		s := m.handle(d)
 		s.Effects = completeEffects(s.Effects)
 		effects, err := encodeEffects(d, s)
-		isHosted := s.Hosted.Ops() != nil
-		if isHosted {
-			effects = s.Hosted.Ops()
+		isInNode := s.InNode.Ops() != nil
+		if isInNode {
+			effects = s.InNode.Ops()
 		} else if err == nil {
 			// Refuse effects that expect a revision from before a restore, but only for Go handlers. A handler in
 			// another language reads through its own client, so this client does not know which revisions that handler
 			// has seen.
 			err = m.cluster.Epochs.CheckEffects(effects)
 		}
-		m.settle(w, d, s, m.traceEffects(d, effects, isHosted || len(s.Effects.Runs) > 0), err)
+		m.settle(w, d, s, m.traceEffects(d, effects, isInNode || len(s.Effects.Runs) > 0), err)
 	}
 }
 
 func (m *member) handle(d *delivery) managers.Settlement {
 	if d.pause > 0 && !m.awaitRepeat(d) {
-		return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
+		return managers.Settlement{Verb: managers.Nak, InNode: nodeconsumer.GiveBack()}
 	}
 	if m.gate != nil {
 		if !d.IsRecorded() {
@@ -130,7 +130,7 @@ func (m *member) handle(d *delivery) managers.Settlement {
 			m.gate.Pin()
 		}
 		if !m.gate.Enter() {
-			return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
+			return managers.Settlement{Verb: managers.Nak, InNode: nodeconsumer.GiveBack()}
 		}
 		defer m.gate.Leave()
 	}

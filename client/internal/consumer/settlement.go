@@ -28,7 +28,7 @@ func (m *member) settle(w *worker, d *delivery, s managers.Settlement, effects [
 		m.goneLocked(d, nil)
 	case d.gone:
 		err = event.Errorf(event.CodeStaleToken, "position %d: the lease was lost while it was handled", d.Position)
-	case s.Hosted.GivesBack():
+	case s.InNode.GivesBack():
 		m.giveBackLocked(d)
 	case m.late && s.Verb == managers.Nak:
 		m.giveBackLocked(d) // shutdown interrupted the handler, so this is not a failed attempt

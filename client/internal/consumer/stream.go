@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 )
 
 type (
@@ -68,8 +68,8 @@ func (m *member) serve() (progress bool, f nodes.Failure) {
 	defer s.leases.Stop()
 	conn := subscriptionsDeliver.Open(ctx, n)
 	conn.RequestHeader().Set(foreign.EffectKeysHeader, "true")
-	conn.RequestHeader().Set(foreign.InstanceHeader, hosted.Instance(m.life))
-	if s.onJoin = hosted.Joined(m.life); s.onJoin != nil {
+	conn.RequestHeader().Set(foreign.InstanceHeader, nodeconsumer.Instance(m.life))
+	if s.onJoin = nodeconsumer.Joined(m.life); s.onJoin != nil {
 		conn.RequestHeader().Set(foreign.JoinHeader, "true")
 	}
 	f = nodes.StreamFailure(n, duplex.Run(ctx, abort, conn, duplex.User{

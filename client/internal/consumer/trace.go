@@ -17,7 +17,7 @@ func (m *member) handleInSpan(ctx context.Context, d *delivery) managers.Settlem
 	s := m.consumer.Handle(ctx, d.Delivery)
 	d.span = span
 	switch {
-	case s.Verb == managers.Nak && !s.Hosted.GivesBack():
+	case s.Verb == managers.Nak && !s.InNode.GivesBack():
 		span.End("nak")
 	case s.Verb == managers.Park:
 		span.End("park")

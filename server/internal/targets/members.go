@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/push"
 	"github.com/edri-io/edri/router"
@@ -303,7 +303,7 @@ func (c OneGeneration) Consume(member context.Context, subscription string, k ma
 		case <-member.Done():
 		case <-ctx.Done():
 		}
-		return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
+		return managers.Settlement{Verb: managers.Nak, InNode: nodeconsumer.GiveBack()}
 	}
 	return c.Client.Consume(member, subscription, k)
 }

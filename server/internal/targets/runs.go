@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/pointer"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/worker/hosted"
+	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 	runwire "github.com/edri-io/edri/workflows/wire"
@@ -29,7 +29,7 @@ func (t *Members) serveRuns(ctx context.Context, c managers.Cluster, s *event.Su
 			if err != nil { // another attempt would fail alike
 				return managers.Settlement{Verb: managers.Park, Reason: err.Error()}
 			}
-			return managers.Settlement{Verb: managers.Ack, Hosted: hosted.Commit(op)}
+			return managers.Settlement{Verb: managers.Ack, InNode: nodeconsumer.Commit(op)}
 		},
 	})
 }
