@@ -3,6 +3,7 @@ package core
 import (
 	"slices"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/event"
 )
 
@@ -32,8 +33,8 @@ func (m *Mux) admitter(number uint32) *StateMachine {
 }
 
 // holds reports whether the leader must check any of the operations before it adds their commit to the Raft log.
-func (m *Mux) holds(ops []op) bool {
-	return slices.ContainsFunc(ops, func(o op) bool { return m.admitter(o.number) != nil })
+func (m *Mux) holds(ops []codec.Op) bool {
+	return slices.ContainsFunc(ops, func(o codec.Op) bool { return m.admitter(o.Number) != nil })
 }
 
 // Admit lets the state machines check a commit on the leader, before the commit enters the Raft log. The commit must
@@ -44,22 +45,22 @@ func (m *Mux) holds(ops []op) bool {
 //
 // If the caller passes an error (refusal), every operation that needs a check fails with that error.
 func (m *Mux) Admit(sealed []byte, refusal *event.Error) *event.Error {
-	var few [4]op
-	c := commit{ops: few[:0]}
-	if decodeSealed(&c, sealed) != nil { // other checks reject a malformed commit
+	var few [4]codec.Op
+	c := codec.Commit{Ops: few[:0]}
+	if codec.DecodeSealed(&c, sealed) != nil { // other checks reject a malformed commit
 		return nil
 	}
-	for i, o := range c.ops {
-		a := m.admitter(o.number)
+	for i, o := range c.Ops {
+		a := m.admitter(o.Number)
 		if a == nil {
 			continue
 		}
 		err := refusal
 		if err == nil {
-			err = a.Admit(o.number, o.body)
+			err = a.Admit(o.Number, o.Body)
 		}
 		if err != nil {
-			return failure([]event.Violation{{Op: i, Err: err}}, len(c.ops))
+			return failure([]event.Violation{{Op: i, Err: err}}, len(c.Ops))
 		}
 	}
 	return nil

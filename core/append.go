@@ -3,85 +3,25 @@ package core
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/core/internal/dedup"
+	"github.com/edri-io/edri/core/internal/heads"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )
 
-const (
-	// If a commit has at most this many events, duplicates within it are found by a linear search.
-	stagedByScan = 16
-	// These constants pace the deletion of event hashes that are too old for duplicate detection. A deletion runs once
-	// per trimEvents appended events. One Raft entry deletes at most trimRows rows of hashes.
-	trimEvents = 1024
-	trimRows   = 4096
-)
-
-// staged holds the fingerprints of the events that the current commit has appended so far. A fingerprint is a set of
-// hashes by which a duplicate of the event is recognized.
-type staged struct {
-	list []event.Fingerprint
-	// earlier[i] is the position of a purged event with the same identity as list[i], or 0 if there is none.
-	earlier []event.Position
-	// This map finds an event in the list by its id. It is built only once the list has more than stagedByScan events.
-	index map[eventID]int
-}
-
-func (s *staged) find(id eventID) int {
-	if len(s.list) <= stagedByScan {
-		for i := range s.list {
-			if idOf(&s.list[i]) == id {
-				return i
-			}
-		}
-		return -1
-	}
-	if i, ok := s.index[id]; ok {
-		return i
-	}
-	return -1
-}
-
-func (s *staged) add(f *event.Fingerprint, earlier event.Position) {
-	s.list, s.earlier = append(s.list, *f), append(s.earlier, earlier)
-	if len(s.list) <= stagedByScan {
-		return
-	}
-	if s.index == nil {
-		s.index = make(map[eventID]int)
-	}
-	if len(s.index) == 0 {
-		for i := range s.list {
-			s.index[idOf(&s.list[i])] = i
-		}
-	}
-	s.index[idOf(f)] = len(s.list) - 1
-}
-
-// truncate keeps the hashes of the commit's first n events, and forgets the later events.
-func (s *staged) truncate(n int) {
-	for i := n; i < len(s.list) && len(s.index) > 0; i++ {
-		delete(s.index, idOf(&s.list[i]))
-	}
-	s.list, s.earlier = s.list[:n], s.earlier[:n]
-}
-
-func (s *staged) reset() {
-	s.list, s.earlier = s.list[:0], s.earlier[:0]
-	clear(s.index)
-}
-
 // lastPosition returns the position of the last event, including the events of the current commit.
 func (c *State) lastPosition() event.Position {
-	return c.meta.Mark.Last + event.Position(len(c.staged.list))
+	return c.meta.Mark.Last + event.Position(c.recent.Staged())
 }
 
 // applyAppend appends an event, unless it is a duplicate or its stream is not at the expected revision.
-func (c *State) applyAppend(body []byte, f *event.Fingerprint) (opResult, error) {
-	a, err := decodeAppend(body)
+func (c *State) applyAppend(body []byte, f *event.Fingerprint) (codec.OpResult, error) {
+	a, err := codec.DecodeAppend(body)
 	if err != nil {
-		return opResult{}, fmt.Errorf("%w: append: %w", ErrUndecodable, err)
+		return codec.OpResult{}, fmt.Errorf("%w: append: %w", ErrUndecodable, err)
 	}
 	if len(c.copies.origins) > 0 {
 		return c.appendCopy(c.overlay, &a, f)
@@ -91,71 +31,71 @@ func (c *State) applyAppend(body []byte, f *event.Fingerprint) (opResult, error)
 
 // append appends an event. A state machine's operation passes the transaction that holds its changes (layer). For a
 // client's plain append, that transaction is nil.
-func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opResult, error) {
+func (c *State) append(layer *store.Tx, a *codec.Append, f *event.Fingerprint) (codec.OpResult, error) {
 	from := c.origin
 	c.origin = ""
-	name := a.stream
+	name := a.Stream
 	if len(name) == 0 {
-		h, err := event.ScanHeader(a.event)
+		h, err := event.ScanHeader(a.Event)
 		if err != nil {
-			return opResult{}, fmt.Errorf("%w: event: %w", ErrUndecodable, err)
+			return codec.OpResult{}, fmt.Errorf("%w: event: %w", ErrUndecodable, err)
 		}
 		name = h.DefaultStream()
 	}
-	stream, err := c.heads.get(c.tx, c.tables.streams, name)
+	stream, err := c.heads.Get(name)
 	if err != nil {
-		return opResult{}, err
+		return codec.OpResult{}, err
 	}
-	first, found, err := c.findEvent(idOf(f))
+	first, found, err := c.recent.Find(codec.IDOf(f))
 	if err != nil {
-		return opResult{}, err
+		return codec.OpResult{}, err
 	}
 	if first != 0 {
-		duplicate, err := c.isDuplicate(a.event, stream, f, &found, first)
+		duplicate, err := c.isDuplicate(a.Event, stream, f, &found, first)
 		if err != nil {
-			return opResult{}, err
+			return codec.OpResult{}, err
 		}
 		// An event that stands twice in this commit has no earlier commit whose changes could be repeated.
-		if duplicate && a.failIfDuplicate && first <= c.meta.Mark.Last {
-			return opResult{}, duplicateError(a.event, stream.name, first)
+		if duplicate && a.FailIfDuplicate && first <= c.meta.Mark.Last {
+			return codec.OpResult{}, duplicateError(a.Event, stream.Name, first)
 		}
 		if duplicate {
-			c.dropRefusal(idOf(f))
+			c.refusals.Drop(codec.IDOf(f)) // A duplicate succeeds even if its event type has changed since the first append.
 			c.noteFirst(first)
-			return opResult{kind: resultAppended, position: first, duplicate: true}, nil
+			return codec.OpResult{Kind: codec.ResultAppended, Position: first, Duplicate: true}, nil
 		}
 	}
-	if err := c.refused(idOf(f)); err != nil {
-		return opResult{}, err
+	if err := c.refusals.Of(codec.IDOf(f)); err != nil {
+		return codec.OpResult{}, err
 	}
-	if err := c.expectRevision(stream, a.expected); err != nil {
-		return opResult{}, err
+	if err := c.expectRevision(stream, a.Expected); err != nil {
+		return codec.OpResult{}, err
 	}
 	position := c.lastPosition() + 1
 	c.noteFirst(position)
 	kept := *f
 	if c.meta.Feature >= feature.StreamsInWindow {
-		kept = inStream(kept, stream.name)
+		kept = dedup.InStream(kept, stream.Name)
 	}
-	c.staged.add(&kept, first)
-	c.heads.advance(stream, position)
+	c.recent.Stage(&kept, first)
+	c.heads.Advance(stream, position)
 	c.batch = append(c.batch, log.Record{
 		Position: position,
-		Revision: stream.revision,
+		Revision: stream.Revision,
 		Stamp:    c.meta.Stamp,
-		Stream:   stream.name,
-		Event:    a.event,
+		Stream:   stream.Name,
+		Event:    a.Event,
 		Actor:    c.principal,
 		Cause:    c.cause,
 		Origin:   from,
 	})
 	if len(c.reactors) > 0 {
-		appended := Appended{Stream: stream.name, Position: position, Event: a.event, Revision: stream.revision, Stamp: c.meta.Stamp}
+		appended := Appended{Stream: stream.Name, Position: position, Event: a.Event, Revision: stream.Revision, Stamp: c.meta.Stamp}
 		if err := c.react(layer, appended); err != nil {
-			return opResult{}, err
+			return codec.OpResult{}, err
 		}
 	}
-	return opResult{kind: resultAppended, position: position, revision: stream.revision}, nil
+	return codec.OpResult{Kind: codec.ResultAppended, Position: position, Revision: stream.Revision}, nil
 }
 
 // duplicateError returns the error for a duplicate event in an append with fail_if_duplicate.
@@ -171,41 +111,26 @@ func duplicateError(encoded []byte, stream string, first event.Position) error {
 }
 
 // expectRevision returns a conflict error unless the stream is at the expected revision.
-func (c *State) expectRevision(stream *head, expected event.Expected) error {
-	if expected.Allows(stream.revision) || expected == 0 && c.isFullyPurged(stream) {
+func (c *State) expectRevision(stream *heads.Head, expected event.Expected) error {
+	if expected.Allows(stream.Revision) || expected == 0 && c.isFullyPurged(stream) {
 		return nil
 	}
-	return event.RevisionConflict(stream.name, expected, stream.revision)
+	return event.RevisionConflict(stream.Name, expected, stream.Revision)
 }
 
 // isFullyPurged reports whether all events of a stream were purged. An append may then expect that the stream does not
 // exist. The stream's revisions still continue from the last revision.
-func (c *State) isFullyPurged(stream *head) bool {
-	return c.meta.Feature >= feature.ReusePurgedStreams && max(stream.purged, c.purges.Through(stream.name)) >= stream.position
-}
-
-// findEvent looks for an event with the given identity, to detect a duplicate. It searches the current commit and the
-// recent events (the deduplication window). It returns the event's position and its stored hashes. The position is 0 if
-// the event is not found.
-func (c *State) findEvent(id eventID) (event.Position, event.Fingerprint, error) {
-	if i := c.staged.find(id); i >= 0 {
-		return c.meta.Mark.Last + 1 + event.Position(i), c.staged.list[i], nil
-	}
-	position, found, err := c.window.find(id)
-	return event.Position(position), found, err
+func (c *State) isFullyPurged(stream *heads.Head) bool {
+	return c.meta.Feature >= feature.ReusePurgedStreams && max(stream.Purged, c.purges.Through(stream.Name)) >= stream.Position
 }
 
 // merge makes the changes of the commit final.
 func (c *State) merge() {
-	for i := len(c.batch) - len(c.staged.list); i < len(c.batch); i++ {
+	for i := len(c.batch) - c.recent.Staged(); i < len(c.batch); i++ {
 		c.meta.Mark.Add(&c.batch[i], c.segmentBytes)
 	}
-	for i := range c.staged.list {
-		c.window.add(&c.staged.list[i], uint64(c.staged.earlier[i]))
-		c.fingerprints = c.staged.list[i].AppendTo(c.fingerprints)
-	}
-	c.staged.reset()
-	c.heads.commit()
+	c.recent.Merge()
+	c.heads.Commit()
 	if c.overlay != nil {
 		c.overlay.Merge()
 		c.overlay = nil
@@ -222,17 +147,17 @@ type savepoint struct {
 }
 
 func (c *State) savepoint() savepoint {
-	return savepoint{staged: len(c.staged.list), heads: len(c.heads.undo), notes: len(c.notes), first: c.first, incarnation: c.meta.Incarnation, editions: c.meta.Editions}
+	return savepoint{staged: c.recent.Staged(), heads: c.heads.Savepoint(), notes: len(c.notes), first: c.first, incarnation: c.meta.Incarnation, editions: c.meta.Editions}
 }
 
 // rollback undoes the changes since the savepoint s. It drops the appended events and the queued change notifications.
 // It also restores the counter of unique ids, and the version numbers of permissions and event types.
 func (c *State) rollback(s savepoint) {
-	kept := len(c.batch) - len(c.staged.list) + s.staged
+	kept := len(c.batch) - c.recent.Staged() + s.staged
 	clear(c.batch[kept:])
 	c.batch = c.batch[:kept]
-	c.staged.truncate(s.staged)
-	c.heads.rollback(s.heads)
+	c.recent.Rollback(s.staged)
+	c.heads.Rollback(s.heads)
 	clear(c.notes[s.notes:])
 	c.notes = c.notes[:s.notes]
 	c.first, c.meta.Incarnation, c.meta.Editions = s.first, s.incarnation, s.editions
@@ -242,45 +167,9 @@ func (c *State) rollback(s savepoint) {
 // discard undoes all changes of the commit.
 func (c *State) discard(began savepoint) {
 	c.rollback(began)
-	c.staged.reset()
+	c.recent.Discard()
 	if c.overlay != nil {
 		c.overlay.Discard()
 		c.overlay = nil
 	}
-}
-
-// keepFingerprints stores the hashes that detect duplicates (fingerprints), in one row for all events of
-// the current Raft entry. Periodically it deletes the rows that are too old for duplicate detection. Every
-// node does both at the same entry.
-func (c *State) keepFingerprints() error {
-	if len(c.fingerprints) == 0 {
-		return nil
-	}
-	first, last := uint64(c.entryFirst), uint64(c.meta.Mark.Last)
-	c.tx.Put(c.tables.fingerprints, be8(first), c.fingerprints)
-	if (first-1)/trimEvents == last/trimEvents {
-		return nil
-	}
-	return c.trimFingerprints()
-}
-
-// trimFingerprints deletes the rows of event hashes in which all events are too old for duplicate detection.
-func (c *State) trimFingerprints() error {
-	// Duplicate detection covers the positions from c.window.floor on. Keep the last row that begins at or below that
-	// position, because the row may also cover later events.
-	var rows [][]byte
-	it := c.tx.Scan(c.tables.fingerprints, be8(c.meta.Trimmed), be8(c.window.floor+1), false)
-	for len(rows) <= trimRows && it.Next() {
-		rows = append(rows, append([]byte(nil), it.Key()...))
-	}
-	err := it.Err()
-	it.Close()
-	if err != nil {
-		return fmt.Errorf("trim fingerprints: %w", err)
-	}
-	for i := range max(len(rows)-1, 0) {
-		c.tx.Delete(c.tables.fingerprints, rows[i])
-		c.meta.Trimmed = be64(rows[i+1])
-	}
-	return nil
 }

@@ -3,9 +3,11 @@ package core
 import (
 	"errors"
 	"fmt"
-	"math"
 	"runtime/debug"
 
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/core/internal/rows"
+	"github.com/edri-io/edri/core/internal/sessions"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 )
@@ -26,7 +28,6 @@ func (c *State) Apply(index, term uint64, entry []byte) ([]Outcome, error) {
 		c.err = fmt.Errorf("apply entry %d: %w", index, err)
 		return nil, c.err
 	}
-	c.endHash(index, term)
 	c.advance(index, term)
 	return outcomes, nil
 }
@@ -37,15 +38,26 @@ func (c *State) ApplyConfiguration(index, term uint64, configuration []byte) err
 	if c.err != nil || index <= c.meta.Index {
 		return c.err
 	}
-	c.hashConfiguration(configuration)
-	c.tx.Put(c.tables.meta, configurationKey, append(be8(index), configuration...))
-	c.endHash(index, term)
+	c.hash.Begin(&c.meta)
+	c.results = nil // drop the values of the previous entry
+	c.recent.BeginEntry(c.meta.Mark.Last + 1)
+	c.hash.Row(c.tables.Meta, rows.ConfigurationKey, configuration, false)
+	c.tx.Put(c.tables.Meta, rows.ConfigurationKey, append(rows.BE8(index), configuration...))
 	c.advance(index, term)
 	return nil
 }
 
+// advance finishes the hash of a Raft entry's effects, and records the entry as applied.
 func (c *State) advance(index, term uint64) {
-	c.meta.Index, c.meta.Term = index, term
+	m := &c.meta
+	m.Floor = c.recent.Floor()
+	m.Hash = c.hash.End(index, term, m, c.results, c.recent.OfEntry())
+	if at := index / c.hashInterval * c.hashInterval; at > m.Checkpoint.Index {
+		m.Checkpoint = Checkpoint{Index: at, Hash: m.Hash}
+		kept := AddCheckpoint(*c.checkpoints.Load(), m.Checkpoint)
+		c.checkpoints.Store(&kept)
+	}
+	m.Index, m.Term = index, term
 	c.changed = true
 }
 
@@ -70,13 +82,12 @@ func (c *State) applyEntry(b []byte) ([]Outcome, error) {
 	if e.Feature > c.featureLevel {
 		return nil, TooOld(e.Feature, c.featureLevel)
 	}
-	c.beginHash()
+	c.hash.Begin(&c.meta)
 	c.beginReactions()
 	c.now = e.Now
 	c.meta.Stamp = max(c.meta.Stamp, e.Stamp)
 	c.entryEpoch = e.Epoch
-	c.entryFirst = c.meta.Mark.Last + 1
-	c.fingerprints = c.fingerprints[:0]
+	c.recent.BeginEntry(c.meta.Mark.Last + 1)
 	outcomes := make([]Outcome, 0, e.Len())
 	c.results = make([]byte, 0, 64*e.Len())
 	for len(outcomes) < e.Len() {
@@ -87,7 +98,7 @@ func (c *State) applyEntry(b []byte) ([]Outcome, error) {
 		if c.tx.Cold() {
 			c.prefetchRows(some)
 		}
-		c.window.prefetch(some)
+		c.recent.Prefetch(some)
 		for i := range some {
 			o, err := c.applyCommit(&some[i])
 			if err != nil {
@@ -96,14 +107,14 @@ func (c *State) applyEntry(b []byte) ([]Outcome, error) {
 			outcomes = append(outcomes, o)
 		}
 	}
-	return outcomes, c.keepFingerprints()
+	return outcomes, c.recent.EndEntry(&c.meta)
 }
 
 // decodeSome decodes the next len(dst) commits of the entry into dst.
-func decodeSome(dst []commit, e *Entry) error {
+func decodeSome(dst []codec.Commit, e *Entry) error {
 	for i := range dst {
 		b, _ := e.next()
-		if err := decodeSealed(&dst[i], b); err != nil {
+		if err := codec.DecodeSealed(&dst[i], b); err != nil {
 			return fmt.Errorf("%w: %w", ErrUndecodable, err)
 		}
 	}
@@ -112,11 +123,11 @@ func decodeSome(dst []commit, e *Entry) error {
 
 // applyCommit executes a commit if its epoch and its client session are valid. It also refuses a commit that was
 // checked against outdated permissions or event types.
-func (c *State) applyCommit(m *commit) (Outcome, error) {
+func (c *State) applyCommit(m *codec.Commit) (Outcome, error) {
 	if err := c.checkEpoch(m); err != nil {
 		return c.refuse(m, err), nil
 	}
-	if m.session == 0 {
+	if m.Session == 0 {
 		if err := c.outdated(m, nil); err != nil {
 			return c.refuseOutdated(m, err), nil
 		}
@@ -124,23 +135,16 @@ func (c *State) applyCommit(m *commit) (Outcome, error) {
 			return c.refuse(m, err), nil
 		}
 		result, err := c.execute(m, nil)
-		return Outcome{Waiter: m.waiter, Result: result}, err
+		return Outcome{Waiter: m.Waiter, Result: result}, err
 	}
-	s := c.sessions.byID[m.session]
-	if s == nil {
-		return c.refuse(m, event.Errorf(event.CodeSessionExpired, "session %d is not open", m.session)), nil
+	s, stored, refusal := c.sessions.Use(m, c.meta.Stamp)
+	if refusal != nil {
+		return c.refuse(m, refusal), nil
 	}
-	if !s.serves(m.principal) {
-		return c.refuse(m, event.Errorf(event.CodeSessionExpired, "session %d was opened by somebody else", m.session)), nil
-	}
-	s.used = c.meta.Stamp
-	s.acknowledge(m.acked)
-	c.sessions.touch(s)
-	if m.first != s.last+1 {
-		return c.outOfSequence(m, s), nil
-	}
-	if m.afterSuccess && !s.lastSucceeded() {
-		return c.refuse(m, event.Errorf(event.CodeUnavailable, "sequence %d of session %d follows a commit that has failed, or whose result is no longer kept", m.first, s.id)), nil
+	if s == nil { // a retry
+		start := len(c.results)
+		c.results = append(c.results, stored...)
+		return Outcome{Waiter: m.Waiter, Session: m.Session, Sequence: m.Sequence, Result: c.resultSince(start)}, nil
 	}
 	if err := c.outdated(m, s); err != nil {
 		return c.refuseOutdated(m, err), nil
@@ -152,42 +156,21 @@ func (c *State) applyCommit(m *commit) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	s.last = m.sequence
-	s.keep(m.first, m.sequence, result)
-	return Outcome{Waiter: m.waiter, Session: m.session, Sequence: m.sequence, Result: result}, nil
-}
-
-// decodeSealed decodes a commit from a Raft entry, including the fields that the receiving node has added (see Seal).
-// Nodes of this version always add these fields, and send only commits that pass CheckCommit.
-func decodeSealed(m *commit, b []byte) error {
-	if _, err := m.decode(b, math.MaxInt); err != nil {
-		return err
-	}
-	if len(m.fingerprints) != m.appends*fingerprintBytes {
-		return fmt.Errorf("%d bytes of fingerprints for %d appends", len(m.fingerprints), m.appends)
-	}
-	if m.session != 0 && (m.first == 0 || m.first > m.sequence || m.sequence == math.MaxUint64) {
-		return fmt.Errorf("sequences %d to %d", m.first, m.sequence)
-	}
-	for _, o := range m.ops {
-		if o.solo() && (len(m.ops) > 1 || m.each) {
-			return fmt.Errorf("operation %d is not alone in its commit", o.number)
-		}
-	}
-	return nil
+	s.Executed(m, result)
+	return Outcome{Waiter: m.Waiter, Session: m.Session, Sequence: m.Sequence, Result: result}, nil
 }
 
 // checkEpoch refuses commits of another epoch. A new leader's first command is exempt, because that command gives a new
 // cluster its epoch.
-func (c *State) checkEpoch(m *commit) *event.Error {
-	if len(m.ops) == 1 && m.ops[0].number == ops.Lead {
+func (c *State) checkEpoch(m *codec.Commit) *event.Error {
+	if len(m.Ops) == 1 && m.Ops[0].Number == ops.Lead {
 		return nil
 	}
 	if c.entryEpoch != c.meta.Epoch {
 		return event.Errorf(event.CodeEpochChanged, "the entry is of epoch %s, the cluster is of %s", c.entryEpoch, c.meta.Epoch)
 	}
-	if len(m.epoch) > 0 && string(m.epoch) != string(c.meta.Epoch[:]) {
-		return event.Errorf(event.CodeEpochChanged, "the commit is of epoch %x, the cluster is of %s", m.epoch, c.meta.Epoch)
+	if len(m.Epoch) > 0 && string(m.Epoch) != string(c.meta.Epoch[:]) {
+		return event.Errorf(event.CodeEpochChanged, "the commit is of epoch %x, the cluster is of %s", m.Epoch, c.meta.Epoch)
 	}
 	return nil
 }
@@ -195,46 +178,25 @@ func (c *State) checkEpoch(m *commit) *event.Error {
 // checkUnsearched refuses a commit whose duplicates could go unnoticed. The commit's sender has searched for duplicates
 // only below the position m.unsearched. So the cluster's own duplicate detection, which covers only recent events, must
 // reach back to that position.
-func (c *State) checkUnsearched(m *commit) *event.Error {
-	if m.unsearched == 0 || c.window.floor <= m.unsearched {
+func (c *State) checkUnsearched(m *codec.Commit) *event.Error {
+	if m.Unsearched == 0 || c.recent.Floor() <= m.Unsearched {
 		return nil
 	}
-	err := event.Errorf(event.CodeCompacted, "the events were looked for before position %d, and the deduplication window begins at %d", m.unsearched, c.window.floor)
-	err.First = event.Position(c.window.floor)
+	err := event.Errorf(event.CodeCompacted, "the events were looked for before position %d, and the deduplication window begins at %d", m.Unsearched, c.recent.Floor())
+	err.First = event.Position(c.recent.Floor())
 	return err
 }
 
-// outOfSequence answers a commit that does not have the next sequence number of its client session. If the commit is a
-// retry, the answer is the stored result. The commit is not executed, and uses up no sequence number.
-func (c *State) outOfSequence(m *commit, s *session) Outcome {
-	switch {
-	case m.first > s.last:
-		return c.refuse(m, event.Errorf(event.CodeUnavailable, "sequence %d of session %d came before %d, which is expected next", m.first, s.id, s.last+1))
-	case m.sequence > s.last:
-		return c.refuse(m, event.Errorf(event.CodeInvalid, "sequences %d to %d of session %d overlap those executed, up to %d", m.first, m.sequence, s.id, s.last))
-	}
-	r, ok := s.covering(m.sequence)
-	switch {
-	case !ok:
-		return c.refuse(m, event.Errorf(event.CodeOutcomeUnknown, "sequence %d of session %d was executed; its result is no longer kept", m.sequence, s.id))
-	case r.first != m.first || r.sequence != m.sequence:
-		return c.refuse(m, event.Errorf(event.CodeInvalid, "sequences %d to %d of session %d were executed as part of %d to %d", m.first, m.sequence, s.id, r.first, r.sequence))
-	}
-	start := len(c.results)
-	c.results = append(c.results, r.bytes...)
-	return Outcome{Waiter: m.waiter, Session: m.session, Sequence: m.sequence, Result: c.resultSince(start)}
-}
-
 // refuse makes the outcome of a commit that was not executed.
-func (c *State) refuse(m *commit, err *event.Error) Outcome {
+func (c *State) refuse(m *codec.Commit, err *event.Error) Outcome {
 	start := len(c.results)
-	c.results = c.appendResult(c.results, m.session, m.sequence, c.meta.Mark.Last, nil, err)
-	return Outcome{Waiter: m.waiter, Session: m.session, Sequence: m.sequence, Result: c.resultSince(start)}
+	c.results = c.encoder.AppendResult(c.results, m.Session, m.Sequence, c.meta.Mark.Last, nil, err)
+	return Outcome{Waiter: m.Waiter, Session: m.Session, Sequence: m.Sequence, Result: c.resultSince(start)}
 }
 
 // refuseOutdated refuses a commit that was checked against outdated information, such as old permissions. The outcome
 // says that the commit must be checked again.
-func (c *State) refuseOutdated(m *commit, err *event.Error) Outcome {
+func (c *State) refuseOutdated(m *codec.Commit, err *event.Error) Outcome {
 	o := c.refuse(m, err)
 	o.Outdated = true
 	return o
@@ -247,29 +209,29 @@ func (c *State) resultSince(start int) []byte {
 }
 
 // execute runs the operations of a commit that has passed the checks of applyCommit, and returns its result.
-func (c *State) execute(m *commit, s *session) ([]byte, error) {
+func (c *State) execute(m *codec.Commit, s *sessions.Session) ([]byte, error) {
 	c.opResults = c.opResults[:0]
-	c.principal, c.cause, c.first = string(m.principal), 0, 0
+	c.principal, c.cause, c.first = string(m.Principal), 0, 0
 	c.copies.origins = nil
-	c.together = m.ops
-	if m.each {
+	c.together = m.Ops
+	if m.Each {
 		c.together = nil
 	}
 	began := c.savepoint()
 	var violations []event.Violation
-	appends, executed := 0, len(m.ops)
-	refusals, err := parseRefusals(m.refused)
+	appends, executed := 0, len(m.Ops)
+	refusals, err := codec.ParseRefusals(m.Refused)
 	if err != nil {
 		return nil, err
 	}
-	for i, o := range m.ops {
-		var r opResult
+	for i, o := range m.Ops {
+		var r codec.OpResult
 		var err error
-		c.refusals, refusals = refusalsOf(i, refusals)
-		if o.number == ops.Append {
-			f := event.ParseFingerprint(m.fingerprints[appends*fingerprintBytes:])
+		c.refusals = refusals.Cut(i)
+		if o.Number == ops.Append {
+			f := event.ParseFingerprint(m.Fingerprints[appends*codec.FingerprintBytes:])
 			appends++
-			r, err = c.applyAppend(o.body, &f)
+			r, err = c.applyAppend(o.Body, &f)
 		} else {
 			r, err = c.applyOp(m, o, s)
 			c.origin = ""
@@ -279,12 +241,12 @@ func (c *State) execute(m *commit, s *session) ([]byte, error) {
 			if !errors.As(err, &failed) {
 				return nil, fmt.Errorf("operation %d: %w", i, err)
 			}
-			if m.each {
-				r = opResult{kind: resultError, err: failed}
+			if m.Each {
+				r = codec.OpResult{Kind: codec.ResultError, Err: failed}
 			} else {
 				violations = append(violations, event.Violation{Op: i, Err: failed})
 			}
-			if _, guards := c.mux.guardOf(m.ops); guards && i == 0 {
+			if _, guards := c.mux.guardOf(m.Ops); guards && i == 0 {
 				executed = 1
 				break
 			}
@@ -293,7 +255,7 @@ func (c *State) execute(m *commit, s *session) ([]byte, error) {
 	}
 	failed := failure(violations, executed)
 	if failed == nil {
-		if err := c.passGuard(m.ops); err != nil {
+		if err := c.passGuard(m.Ops); err != nil {
 			return nil, err
 		}
 		c.merge()
@@ -301,27 +263,27 @@ func (c *State) execute(m *commit, s *session) ([]byte, error) {
 		c.discard(began)
 	}
 	start := len(c.results)
-	c.results = c.appendResult(c.results, m.session, m.sequence, c.meta.Mark.Last, c.opResults, failed)
+	c.results = c.encoder.AppendResult(c.results, m.Session, m.Sequence, c.meta.Mark.Last, c.opResults, failed)
 	return c.resultSince(start), nil
 }
 
 // applyOp executes any operation other than an append.
-func (c *State) applyOp(m *commit, o op, s *session) (opResult, error) {
+func (c *State) applyOp(m *codec.Commit, o codec.Op, s *sessions.Session) (codec.OpResult, error) {
 	switch {
-	case ops.OfCluster(o.number):
-		return opResult{}, c.applyInternal(o)
-	case o.number >= ops.MachineFirst:
-		return c.applyMachine(o, &m.granted, len(m.ops) == 1 && !m.each)
-	case o.number == ops.OpenSession:
-		return c.openSession(m.principal)
-	case o.number == ops.OpenProducer:
-		return c.openProducer(o.body)
-	case o.number == ops.CloseSession:
-		return c.closeSession(s)
-	case o.number == ops.DeleteProducer:
-		return opResult{}, c.deleteProducer(o.body)
+	case ops.OfCluster(o.Number):
+		return codec.OpResult{}, c.applyInternal(o)
+	case o.Number >= ops.MachineFirst:
+		return c.applyMachine(o, (*Granted)(&m.Granted), len(m.Ops) == 1 && !m.Each)
+	case o.Number == ops.OpenSession:
+		return c.sessions.Open(&c.meta, m.Principal)
+	case o.Number == ops.OpenProducer:
+		return c.sessions.OpenProducer(&c.meta, o.Body)
+	case o.Number == ops.CloseSession:
+		return c.sessions.Close(s)
+	case o.Number == ops.DeleteProducer:
+		return codec.OpResult{}, c.deleteProducer(o.Body)
 	}
-	return opResult{}, fmt.Errorf("%w: unknown operation %d", ErrUndecodable, o.number)
+	return codec.OpResult{}, fmt.Errorf("%w: unknown operation %d", ErrUndecodable, o.Number)
 }
 
 // applyMachine executes an operation of a state machine. The operation runs in a nested transaction, so that a failure
@@ -329,10 +291,10 @@ func (c *State) applyOp(m *commit, o op, s *session) (opResult, error) {
 //
 // If it is the commit's only operation (alone), it writes directly to the commit's transaction, which is discarded
 // after a failure.
-func (c *State) applyMachine(o op, granted *Granted, alone bool) (opResult, error) {
-	e, ok := c.mux.find(o.number)
+func (c *State) applyMachine(o codec.Op, granted *Granted, alone bool) (codec.OpResult, error) {
+	e, ok := c.mux.find(o.Number)
 	if !ok {
-		return opResult{}, fmt.Errorf("%w: unknown operation %d", ErrUndecodable, o.number)
+		return codec.OpResult{}, fmt.Errorf("%w: unknown operation %d", ErrUndecodable, o.Number)
 	}
 	if c.overlay == nil {
 		c.overlay = c.tx.Scratch()
@@ -340,26 +302,32 @@ func (c *State) applyMachine(o op, granted *Granted, alone bool) (opResult, erro
 	began := c.savepoint()
 	name := e.machine.Name
 	tx := &c.operation
-	*tx = Tx{core: c, tx: c.overlay, machine: name, table: c.tables.machines[name], granted: granted}
+	*tx = Tx{core: c, tx: c.overlay, machine: name, table: c.tables.Machines[name], granted: granted}
 	if alone {
-		raw, err := e.applyBody(tx, o.body)
+		raw, err := e.applyBody(tx, o.Body)
 		if err = c.remainingRefusal(err); err != nil {
 			err = fmt.Errorf("%s: %w", name, err)
 		}
-		return opResult{kind: resultRaw, raw: raw}, err
+		return codec.OpResult{Kind: codec.ResultRaw, Raw: raw}, err
 	}
 	tx.tx = c.overlay.Scratch()
-	raw, err := e.applyBody(tx, o.body)
+	raw, err := e.applyBody(tx, o.Body)
 	if err = c.remainingRefusal(err); err != nil {
 		tx.tx.Discard()
 		c.rollback(began)
-		return opResult{}, fmt.Errorf("%s: %w", name, err)
+		return codec.OpResult{}, fmt.Errorf("%s: %w", name, err)
 	}
 	tx.tx.Merge()
-	return opResult{kind: resultRaw, raw: raw}, nil
+	return codec.OpResult{Kind: codec.ResultRaw, Raw: raw}, nil
 }
 
-func (c *State) nextIncarnation() uint64 {
-	c.meta.Incarnation++
-	return c.meta.Incarnation
+func (c *State) deleteProducer(body []byte) error {
+	name, err := codec.DecodeProducer(body)
+	if err != nil {
+		return fmt.Errorf("%w: delete_producer: %w", ErrUndecodable, err)
+	}
+	if err := c.sessions.DeleteProducer(name); err != nil {
+		return err
+	}
+	return (&Tx{core: c}).AuditAct(Act{Done: "deleted", Kind: "producer", Name: string(name)})
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -37,7 +38,7 @@ func (r *Rule) ends(stream string, types []string) bool {
 // AskedBy records who requested a commit that a node has built itself, such as a purge. An empty principal means an
 // anonymous caller, or the cluster itself.
 func AskedBy(principal string, commit []byte) []byte {
-	return wire.AppendBytes(commit, fieldPrincipal, principal)
+	return wire.AppendBytes(commit, codec.FieldPrincipal, principal)
 }
 
 // Audit appends an event that describes a change to the audit stream. Its data is JSON, which must hold no secret.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -49,12 +50,12 @@ func (l *load) commit(session int) []byte {
 	a := wire.AppendBytes(nil, 1, fmt.Appendf(nil, "stream-%d", session))
 	a = wire.AppendBytes(a, 4, event.AppendEvent(nil, &e))
 	o := wire.AppendBytes(nil, ops.Append, a)
-	c := wire.AppendUint(nil, fieldSession, uint64(session+1))
-	c = wire.AppendUint(c, fieldSequence, l.next[session])
+	c := wire.AppendUint(nil, codec.FieldSession, uint64(session+1))
+	c = wire.AppendUint(c, codec.FieldSequence, l.next[session])
 	if inFlight := uint64(64 / l.sessions); l.next[session] > inFlight {
-		c = wire.AppendUint(c, fieldAckedThrough, l.next[session]-inFlight)
+		c = wire.AppendUint(c, codec.FieldAckedThrough, l.next[session]-inFlight)
 	}
-	return wire.AppendBytes(c, fieldOps, o)
+	return wire.AppendBytes(c, codec.FieldOps, o)
 }
 
 func (l *load) batch(b *testing.B, n int) []byte {
@@ -90,8 +91,7 @@ func benchmarkApply(b *testing.B, sessions, window int) {
 	}
 	defer func() { _ = c.Close() }()
 	l := newLoad(b, c, sessions)
-	index := uint64(1)
-	fillWindow(c, window)
+	index := fillWindow(b, c, l, window)
 	b.ReportAllocs()
 	b.ResetTimer()
 	for done := 0; done < b.N; {
@@ -124,21 +124,23 @@ func benchmarkApply(b *testing.B, sessions, window int) {
 	}
 }
 
-// fillWindow puts events into the window that are nowhere else.
-func fillWindow(c *State, n int) {
-	if n == 0 {
-		return
+// fillWindow appends so many events. It returns the index of the last entry.
+func fillWindow(b *testing.B, c *State, l *load, n int) uint64 {
+	index := uint64(1)
+	for range n / entryCommits {
+		index++
+		if _, err := c.Apply(index, 1, l.batch(b, entryCommits)); err != nil {
+			b.Fatal(err)
+		}
+		c.Publish()
+		if c.DirtyBytes() > 8<<20 {
+			if err := c.Freeze().Run(); err != nil {
+				b.Fatal(err)
+			}
+		}
 	}
-	c.window.reset(DefaultWindow, 1)
-	c.window.read = readNone
-	for i := range uint64(n) {
-		f := fingerprintOf(i+1<<40, false)
-		c.window.add(&f, 0)
-	}
+	return index
 }
-
-// readNone stands in for rows of events that are not appended again.
-func readNone(uint64) (event.Fingerprint, error) { return event.Fingerprint{}, nil }
 
 func BenchmarkCheckAndSeal(b *testing.B) {
 	l := &load{sessions: 1, next: make([]uint64, 1)}
@@ -161,18 +163,7 @@ func BenchmarkOpenCore(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	l := newLoad(b, c, 64)
-	for i := range uint64(DefaultWindow / 64) {
-		if _, err := c.Apply(i+2, 1, l.batch(b, entryCommits)); err != nil {
-			b.Fatal(err)
-		}
-		c.Publish()
-		if c.DirtyBytes() > 8<<20 {
-			if err := c.Freeze().Run(); err != nil {
-				b.Fatal(err)
-			}
-		}
-	}
+	fillWindow(b, c, newLoad(b, c, 64), DefaultWindow)
 	if err := c.Freeze().Run(); err != nil {
 		b.Fatal(err)
 	}
@@ -184,7 +175,7 @@ func BenchmarkOpenCore(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		if c.window.len() < DefaultWindow/64*64 {
+		if uint64(c.meta.Mark.Last)+1-c.recent.Floor() < DefaultWindow/64*64 {
 			b.Fatal("the window is not full")
 		}
 		if err := c.Close(); err != nil {

@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 )
@@ -38,19 +39,19 @@ func (m *Mux) CheckCommit(b []byte, limits event.Limits) (CommitInfo, error) {
 	if len(b) > limits.Commit {
 		return CommitInfo{}, event.TooLarge("commit in bytes", int64(len(b)), int64(limits.Commit))
 	}
-	var few [4]op
-	c := commit{ops: few[:0]}
-	n, err := c.decode(b, limits.Ops)
+	var few [4]codec.Op
+	c := codec.Commit{Ops: few[:0]}
+	n, err := c.Decode(b, limits.Ops)
 	if n > limits.Ops {
 		return CommitInfo{}, event.TooLarge("operations of a commit", int64(n), int64(limits.Ops))
 	}
 	if err != nil {
 		return CommitInfo{}, event.Errorf(event.CodeInvalid, "decode commit: %v", err)
 	}
-	if err := c.checkHeader(); err != nil {
+	if err := checkHeader(&c); err != nil {
 		return CommitInfo{}, err
 	}
-	if weight := m.weight(c.ops); weight > limits.Ops {
+	if weight := m.weight(c.Ops); weight > limits.Ops {
 		return CommitInfo{}, event.TooLarge("operations of a commit, those within its operations included", int64(weight), int64(limits.Ops))
 	}
 	fingerprints, err := m.checkOps(&c, limits)
@@ -58,79 +59,79 @@ func (m *Mux) CheckCommit(b []byte, limits event.Limits) (CommitInfo, error) {
 		return CommitInfo{}, err
 	}
 	info := CommitInfo{
-		Session: c.session, FirstSequence: c.first, Sequence: c.sequence,
-		Each: c.each, Ops: n, Appends: c.appends, fingerprints: fingerprints, Held: m.holds(c.ops),
+		Session: c.Session, FirstSequence: c.First, Sequence: c.Sequence,
+		Each: c.Each, Ops: n, Appends: c.Appends, fingerprints: fingerprints, Held: m.holds(c.Ops),
 	}
-	copy(info.Epoch[:], c.epoch)
+	copy(info.Epoch[:], c.Epoch)
 	return info, nil
 }
 
 // CheckSealed verifies that State.Apply can decode a commit from another node. That node has already validated the
 // commit and added its Seal. CheckSealed sets only the fields Session, Sequence and Held of the result.
 func (m *Mux) CheckSealed(sealed []byte) (CommitInfo, error) {
-	var few [4]op
-	c := commit{ops: few[:0]}
-	if err := decodeSealed(&c, sealed); err != nil {
+	var few [4]codec.Op
+	c := codec.Commit{Ops: few[:0]}
+	if err := codec.DecodeSealed(&c, sealed); err != nil {
 		return CommitInfo{}, err
 	}
-	for _, o := range c.ops {
-		_, known := m.find(o.number)
-		if o.number >= ops.MachineFirst && !known && !isInternal(o.number) {
-			return CommitInfo{}, fmt.Errorf("unknown operation %d", o.number)
+	for _, o := range c.Ops {
+		_, known := m.find(o.Number)
+		if o.Number >= ops.MachineFirst && !known && !isInternal(o.Number) {
+			return CommitInfo{}, fmt.Errorf("unknown operation %d", o.Number)
 		}
 	}
-	return CommitInfo{Session: c.session, Sequence: c.sequence, Held: m.holds(c.ops)}, nil
+	return CommitInfo{Session: c.Session, Sequence: c.Sequence, Held: m.holds(c.Ops)}, nil
 }
 
 // weight counts operations, including nested operations.
-func (m *Mux) weight(list []op) int {
+func (m *Mux) weight(list []codec.Op) int {
 	weight := 0
 	for _, o := range list {
 		weight++
-		if o.number < ops.MachineFirst {
+		if o.Number < ops.MachineFirst {
 			continue
 		}
-		if e, ok := m.find(o.number); ok && e.columns().weight != nil {
-			weight += max(e.columns().weight(o.body), 1) - 1
+		if e, ok := m.find(o.Number); ok && e.columns().weight != nil {
+			weight += max(e.columns().weight(o.Body), 1) - 1
 		}
 	}
 	return weight
 }
 
-func (c *commit) checkHeader() error {
+func checkHeader(c *codec.Commit) error {
 	switch {
-	case len(c.epoch) != 0 && len(c.epoch) != len(event.Epoch{}):
-		return event.Errorf(event.CodeInvalid, "epoch has %d bytes, want %d", len(c.epoch), len(event.Epoch{}))
-	case c.sealed:
+	case len(c.Epoch) != 0 && len(c.Epoch) != len(event.Epoch{}):
+		return event.Errorf(event.CodeInvalid, "epoch has %d bytes, want %d", len(c.Epoch), len(event.Epoch{}))
+	case c.Sealed:
 		return event.Errorf(event.CodeInvalid, "fingerprints, waiter and the fields after them are set by the server")
-	case c.session == 0 && (c.sequence != 0 || c.first != 0 || c.acked != 0):
-		return event.Errorf(event.CodeInvalid, "sequence %d without a session", max(c.sequence, c.first, c.acked))
-	case c.session != 0 && c.sequence == 0:
-		return event.Errorf(event.CodeInvalid, "session %d without a sequence; the first is 1", c.session)
-	case c.first > c.sequence:
-		return event.Errorf(event.CodeInvalid, "first_sequence %d is above sequence %d", c.first, c.sequence)
-	case c.session != 0 && c.acked >= c.first:
-		return event.Errorf(event.CodeInvalid, "acked_through %d is not below first_sequence %d", c.acked, c.first)
-	case c.sequence == 1<<64-1:
-		return event.Errorf(event.CodeInvalid, "sequence %d is out of range", c.sequence)
+	case c.Session == 0 && (c.Sequence != 0 || c.First != 0 || c.Acked != 0):
+		return event.Errorf(event.CodeInvalid, "sequence %d without a session", max(c.Sequence, c.First, c.Acked))
+	case c.Session != 0 && c.Sequence == 0:
+		return event.Errorf(event.CodeInvalid, "session %d without a sequence; the first is 1", c.Session)
+	case c.First > c.Sequence:
+		return event.Errorf(event.CodeInvalid, "first_sequence %d is above sequence %d", c.First, c.Sequence)
+	case c.Session != 0 && c.Acked >= c.First:
+		return event.Errorf(event.CodeInvalid, "acked_through %d is not below first_sequence %d", c.Acked, c.First)
+	case c.Sequence == 1<<64-1:
+		return event.Errorf(event.CodeInvalid, "sequence %d is out of range", c.Sequence)
 	}
 	return nil
 }
 
 // checkOps validates every operation. It returns the hashes by which duplicates of the appended events are detected.
-func (m *Mux) checkOps(c *commit, limits event.Limits) ([]byte, error) {
+func (m *Mux) checkOps(c *codec.Commit, limits event.Limits) ([]byte, error) {
 	var fingerprints []byte
-	if c.appends > 0 {
-		fingerprints = make([]byte, 0, c.appends*fingerprintBytes)
+	if c.Appends > 0 {
+		fingerprints = make([]byte, 0, c.Appends*codec.FingerprintBytes)
 	}
 	var violations []event.Violation
-	for i, o := range c.ops {
+	for i, o := range c.Ops {
 		var err *event.Error
 		switch {
-		case o.solo() && (len(c.ops) > 1 || c.each):
-			err = event.Errorf(event.CodeInvalid, "operation %d must be alone in its commit", o.number)
-		case o.number == ops.Append:
-			fingerprints, err = checkAppend(fingerprints, o.body, limits)
+		case o.Solo() && (len(c.Ops) > 1 || c.Each):
+			err = event.Errorf(event.CodeInvalid, "operation %d must be alone in its commit", o.Number)
+		case o.Number == ops.Append:
+			fingerprints, err = checkAppend(fingerprints, o.Body, limits)
 		default:
 			if err = m.checkOp(c, o, limits); err == nil {
 				err = m.checkGuard(c, i)
@@ -140,25 +141,25 @@ func (m *Mux) checkOps(c *commit, limits event.Limits) ([]byte, error) {
 			violations = append(violations, event.Violation{Op: i, Err: err})
 		}
 	}
-	if err := failure(violations, len(c.ops)); err != nil {
+	if err := failure(violations, len(c.Ops)); err != nil {
 		return nil, err
 	}
 	return fingerprints, nil
 }
 
 func checkAppend(fingerprints, body []byte, limits event.Limits) ([]byte, *event.Error) {
-	a, err := decodeAppend(body)
+	a, err := codec.DecodeAppend(body)
 	if err != nil {
 		return fingerprints, event.Errorf(event.CodeInvalid, "decode append: %v", err)
 	}
-	if a.event == nil {
+	if a.Event == nil {
 		return fingerprints, event.Errorf(event.CodeInvalid, "an append without an event")
 	}
-	h, err := event.CheckEncoded(a.event, limits.EventData)
+	h, err := event.CheckEncoded(a.Event, limits.EventData)
 	if err != nil {
 		return fingerprints, event.AsError(err)
 	}
-	stream := a.stream
+	stream := a.Stream
 	if len(stream) == 0 {
 		stream = h.DefaultStream()
 	}
@@ -171,44 +172,44 @@ func checkAppend(fingerprints, body []byte, limits event.Limits) ([]byte, *event
 	return h.Fingerprint().AppendTo(fingerprints), nil
 }
 
-func (m *Mux) checkOp(c *commit, o op, limits event.Limits) *event.Error {
+func (m *Mux) checkOp(c *codec.Commit, o codec.Op, limits event.Limits) *event.Error {
 	switch {
-	case o.number == ops.OpenSession:
-		if c.session != 0 {
-			return event.Errorf(event.CodeInvalid, "open_session in a commit of session %d", c.session)
+	case o.Number == ops.OpenSession:
+		if c.Session != 0 {
+			return event.Errorf(event.CodeInvalid, "open_session in a commit of session %d", c.Session)
 		}
-		return invalidWire("open_session", decodeEmpty(o.body))
-	case o.number == ops.OpenProducer:
-		name, err := decodeProducer(o.body)
+		return invalidWire("open_session", codec.DecodeEmpty(o.Body))
+	case o.Number == ops.OpenProducer:
+		name, err := codec.DecodeProducer(o.Body)
 		if err != nil {
 			return invalidWire("open_producer", err)
 		}
-		if c.session != 0 {
-			return event.Errorf(event.CodeInvalid, "open_producer in a commit of session %d", c.session)
+		if c.Session != 0 {
+			return event.Errorf(event.CodeInvalid, "open_producer in a commit of session %d", c.Session)
 		}
 		return checkName("producer", name, limits)
-	case o.number == ops.DeleteProducer:
-		name, err := decodeProducer(o.body)
+	case o.Number == ops.DeleteProducer:
+		name, err := codec.DecodeProducer(o.Body)
 		if err != nil {
 			return invalidWire("delete_producer", err)
 		}
 		// Ignore the configured limit on names, so that a producer created under a higher limit can be deleted.
 		return event.AsError(event.CheckName("producer", name))
-	case o.number == ops.CloseSession:
-		if c.session == 0 {
+	case o.Number == ops.CloseSession:
+		if c.Session == 0 {
 			return event.Errorf(event.CodeInvalid, "close_session in a commit without session")
 		}
-		return invalidWire("close_session", decodeEmpty(o.body))
-	case ops.OfCluster(o.number):
-		return event.Errorf(event.CodeInvalid, "operation %d is the cluster's own", o.number)
+		return invalidWire("close_session", codec.DecodeEmpty(o.Body))
+	case ops.OfCluster(o.Number):
+		return event.Errorf(event.CodeInvalid, "operation %d is the cluster's own", o.Number)
 	}
-	e, ok := m.find(o.number)
+	e, ok := m.find(o.Number)
 	if !ok {
-		return event.Errorf(event.CodeInvalid, "unknown operation %d", o.number)
+		return event.Errorf(event.CodeInvalid, "unknown operation %d", o.Number)
 	}
-	err := event.AsError(e.checkBody(o.body))
-	if err == nil && len(c.ops) > 1 && !c.each {
-		err = e.aloneWith(o.body)
+	err := event.AsError(e.checkBody(o.Body))
+	if err == nil && len(c.Ops) > 1 && !c.Each {
+		err = e.aloneWith(o.Body)
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -13,33 +14,33 @@ import (
 // changes nothing, so its state machine has no table.
 func checkStreamEntry() entry {
 	row := Op(ops.CheckStream, "check_stream", decodeStreamCheck, validateStreamCheck, applyStreamCheck).Spares().
-		Needs(func(o appendOp) []Right { return []Right{{Verb: Read, Object: Streams, Name: string(o.stream)}} })
+		Needs(func(o codec.Append) []Right { return []Right{{Verb: Read, Object: Streams, Name: string(o.Stream)}} })
 	return entry{row, &StateMachine{Name: "streams"}}
 }
 
-func decodeStreamCheck(b []byte) (appendOp, error) {
-	o, err := decodeAppend(b)
-	if err == nil && o.failIfDuplicate {
+func decodeStreamCheck(b []byte) (codec.Append, error) {
+	o, err := codec.DecodeAppend(b)
+	if err == nil && o.FailIfDuplicate {
 		err = fmt.Errorf("%w: unknown field 5", wire.ErrMalformed)
 	}
 	return o, err
 }
 
-func validateStreamCheck(o appendOp) error {
+func validateStreamCheck(o codec.Append) error {
 	switch {
-	case o.event != nil:
+	case o.Event != nil:
 		return event.Errorf(event.CodeInvalid, "check_stream takes no event")
-	case o.expected == event.ExpectAny:
+	case o.Expected == event.ExpectAny:
 		return event.Errorf(event.CodeInvalid, "check_stream has no condition: give a revision or exists")
 	}
-	return event.CheckStream("stream", o.stream)
+	return event.CheckStream("stream", o.Stream)
 }
 
-func applyStreamCheck(tx *Tx, o appendOp) ([]byte, error) {
+func applyStreamCheck(tx *Tx, o codec.Append) ([]byte, error) {
 	c := tx.core
-	stream, err := c.heads.get(c.tx, c.tables.streams, o.stream)
+	stream, err := c.heads.Get(o.Stream)
 	if err != nil {
 		return nil, err
 	}
-	return nil, c.expectRevision(stream, o.expected)
+	return nil, c.expectRevision(stream, o.Expected)
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/store"
@@ -14,13 +16,13 @@ var lineageKey = []byte("lineage")
 
 // Lineage returns the cluster's id and its epochs.
 func (v *View) Lineage() (origin.Lineage, error) {
-	row, err := v.state.Get(v.core.tables.meta, lineageKey)
+	row, err := v.state.Get(v.tables.Meta, lineageKey)
 	return lineageOf(row, v.Epoch, err)
 }
 
 // Lineage returns the cluster's id and its epochs.
 func (t *Tx) Lineage() (origin.Lineage, error) {
-	row, err := t.tx.Get(t.core.tables.meta, lineageKey)
+	row, err := t.tx.Get(t.core.tables.Meta, lineageKey)
 	return lineageOf(row, t.core.meta.Epoch, err)
 }
 
@@ -30,7 +32,7 @@ func lineageOf(row []byte, epoch event.Epoch, err error) (origin.Lineage, error)
 	}
 	l, err := origin.ParseLineage(row)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errRow, err)
+		return nil, fmt.Errorf("%w: %w", rows.ErrCorrupt, err)
 	}
 	if l.Current() != epoch {
 		// If the row lists only other epochs, the state was restored by a version of edri without links. That version
@@ -44,7 +46,7 @@ func lineageOf(row []byte, epoch event.Epoch, err error) (origin.Lineage, error)
 func (c *State) branch(epoch event.Epoch) error {
 	l, err := (&Tx{core: c, tx: c.tx}).Lineage()
 	if err == nil {
-		c.put(c.tables.meta, lineageKey, append(l, origin.Branch{Epoch: epoch, After: c.meta.Mark.Last}).Append(nil))
+		c.table(c.tables.Meta).Put(lineageKey, append(l, origin.Branch{Epoch: epoch, After: c.meta.Mark.Last}).Append(nil))
 	}
 	return err
 }
@@ -70,15 +72,15 @@ func (t *Tx) Copies(origins []string, conflict func(tx *Tx, origin string, encod
 
 // appendCopy appends an event that was copied from another cluster. The next element of c.copies.origins says where the
 // event came from.
-func (c *State) appendCopy(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opResult, error) {
+func (c *State) appendCopy(layer *store.Tx, a *codec.Append, f *event.Fingerprint) (codec.OpResult, error) {
 	from := c.copies.origins[0]
 	c.origin, c.copies.origins = from, c.copies.origins[1:]
 	if from == "" {
-		return opResult{kind: resultAppended, duplicate: true}, nil
+		return codec.OpResult{Kind: codec.ResultAppended, Duplicate: true}, nil
 	}
 	known, err := c.fingerprintOfCopy(a, f, from)
 	if err != nil {
-		return opResult{}, err
+		return codec.OpResult{}, err
 	}
 	r, err := c.append(nil, a, &known)
 	if err == nil {
@@ -88,6 +90,6 @@ func (c *State) appendCopy(layer *store.Tx, a *appendOp, f *event.Fingerprint) (
 	if !errors.As(err, &why) || why.Code != event.CodeIDConflict {
 		return r, err
 	}
-	tx := Tx{core: c, tx: layer, machine: c.copies.machine, table: c.tables.of(c.copies.machine)}
-	return opResult{kind: resultAppended, position: why.Position, duplicate: true}, c.copies.conflict(&tx, from, a.event, why)
+	tx := Tx{core: c, tx: layer, machine: c.copies.machine, table: c.tables.Of(c.copies.machine)}
+	return codec.OpResult{Kind: codec.ResultAppended, Position: why.Position, Duplicate: true}, c.copies.conflict(&tx, from, a.Event, why)
 }

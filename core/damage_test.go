@@ -4,6 +4,9 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/core/internal/heads"
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -40,7 +43,7 @@ func sealed(t *testing.T, id string) []byte {
 	e := event.Event{ID: id, Source: "tests", Type: "test"}
 	a := wire.AppendBytes(nil, 1, []byte("a"))
 	a = wire.AppendBytes(a, 4, event.AppendEvent(nil, &e))
-	b := wire.AppendBytes(nil, fieldOps, wire.AppendBytes(nil, ops.Append, a))
+	b := wire.AppendBytes(nil, codec.FieldOps, wire.AppendBytes(nil, ops.Append, a))
 	info, err := CheckCommit(b, event.DefaultLimits())
 	if err != nil {
 		t.Fatal(err)
@@ -51,16 +54,21 @@ func sealed(t *testing.T, id string) []byte {
 func TestOpeningRefusesRowsThatMakeNoSense(t *testing.T) {
 	t.Parallel()
 	for name, harm := range map[string]func(c *State){
-		"meta":                   func(c *State) { c.tx.Put(c.tables.meta, metaKey, []byte{1, 2}) },
-		"meta's version":         func(c *State) { c.tx.Put(c.tables.meta, metaKey, append([]byte{9}, c.meta.append(nil)[1:]...)) },
-		"meta's mark":            func(c *State) { b := c.meta.append(nil); c.tx.Put(c.tables.meta, metaKey, b[:len(b)-1]) },
-		"a session's key":        func(c *State) { c.tx.Put(c.tables.sessions, []byte("short"), nil) },
-		"a session":              func(c *State) { c.tx.Put(c.tables.sessions, be8(1), []byte{1}) },
-		"no fingerprints":        func(c *State) { c.tx.Delete(c.tables.fingerprints, be8(1)) },
-		"a hole in fingerprints": func(c *State) { c.tx.Put(c.tables.fingerprints, be8(4), make([]byte, 24)) },
-		"half a fingerprint":     func(c *State) { c.tx.Put(c.tables.fingerprints, be8(1), make([]byte, 47)) },
-		"too many fingerprints":  func(c *State) { c.tx.Put(c.tables.fingerprints, be8(3), make([]byte, 24)) },
-		"the window's setting":   func(c *State) { c.tx.Put(c.tables.settings, []byte(SettingWindow), be8(0)) },
+		"meta": func(c *State) { c.tx.Put(c.tables.Meta, rows.MetaKey, []byte{1, 2}) },
+		"meta's version": func(c *State) {
+			c.tx.Put(c.tables.Meta, rows.MetaKey, append([]byte{9}, rows.AppendMeta(nil, &c.meta)[1:]...))
+		},
+		"meta's mark": func(c *State) {
+			b := rows.AppendMeta(nil, &c.meta)
+			c.tx.Put(c.tables.Meta, rows.MetaKey, b[:len(b)-1])
+		},
+		"a session's key":        func(c *State) { c.tx.Put(c.tables.Sessions, []byte("short"), nil) },
+		"a session":              func(c *State) { c.tx.Put(c.tables.Sessions, rows.BE8(1), []byte{1}) },
+		"no fingerprints":        func(c *State) { c.tx.Delete(c.tables.Fingerprints, rows.BE8(1)) },
+		"a hole in fingerprints": func(c *State) { c.tx.Put(c.tables.Fingerprints, rows.BE8(4), make([]byte, 24)) },
+		"half a fingerprint":     func(c *State) { c.tx.Put(c.tables.Fingerprints, rows.BE8(1), make([]byte, 47)) },
+		"too many fingerprints":  func(c *State) { c.tx.Put(c.tables.Fingerprints, rows.BE8(3), make([]byte, 24)) },
+		"the window's setting":   func(c *State) { c.tx.Put(c.tables.Settings, []byte(SettingWindow), rows.BE8(0)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -85,9 +93,12 @@ func TestApplyingOnRowsThatMakeNoSenseStopsTheCore(t *testing.T) {
 		harm   func(c *State)
 		commit []byte
 	}{
-		"a stream":   {func(c *State) { clear(c.heads.byName); c.tx.Put(c.tables.streams, []byte("a"), []byte("x")) }, sealed(t, "3")},
-		"a producer": {func(c *State) { c.tx.Put(c.tables.producers, []byte("p"), be8(77)) }, producer},
-		"the fingerprint of an event that comes again": {func(c *State) { c.tx.Delete(c.tables.fingerprints, be8(1)) }, sealed(t, "1")},
+		"a stream": {func(c *State) {
+			c.heads = heads.NewCache(c.table(c.tables.Streams))
+			c.tx.Put(c.tables.Streams, []byte("a"), []byte("x"))
+		}, sealed(t, "3")},
+		"a producer": {func(c *State) { c.tx.Put(c.tables.Producers, []byte("p"), rows.BE8(77)) }, producer},
+		"the fingerprint of an event that comes again": {func(c *State) { c.tx.Delete(c.tables.Fingerprints, rows.BE8(1)) }, sealed(t, "1")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -100,5 +111,22 @@ func TestApplyingOnRowsThatMakeNoSenseStopsTheCore(t *testing.T) {
 				t.Errorf("applied index is %d", index)
 			}
 		})
+	}
+}
+
+func TestAClosedCoreGivesTheMemoryOfItsWindowBack(t *testing.T) {
+	t.Parallel()
+	c, err := Open(t.TempDir(), Config{InitialMmap: 1 << 20})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := event.Fingerprint{Identity: [16]byte{1}}
+	c.recent.Stage(&f, 0)
+	c.recent.Merge()
+	if err := c.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if at, _, err := c.recent.Find(codec.IDOf(&f)); at != 0 || err != nil {
+		t.Errorf("the window is still there, and has the event at %d (error %v)", at, err)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -11,16 +12,16 @@ import (
 // Opening a client session does not count. Sessions are small and limited in number, and a client needs a session to
 // send an append and learn that it is refused.
 func (m *Mux) Stores(sealed []byte) bool {
-	var few [4]op
-	c := commit{ops: few[:0]}
-	if _, err := c.decode(sealed, math.MaxInt); err != nil {
+	var few [4]codec.Op
+	c := codec.Commit{Ops: few[:0]}
+	if _, err := c.Decode(sealed, math.MaxInt); err != nil {
 		return false // other checks reject a malformed commit
 	}
-	return slices.ContainsFunc(c.ops, func(o op) bool {
-		if !ops.OfMachine(o.number) {
-			return o.number == ops.Append
+	return slices.ContainsFunc(c.Ops, func(o codec.Op) bool {
+		if !ops.OfMachine(o.Number) {
+			return o.Number == ops.Append
 		}
-		e, ok := m.find(o.number)
+		e, ok := m.find(o.Number)
 		return !ok || !e.columns().spares
 	})
 }

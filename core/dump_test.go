@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/core/internal/rows"
+	"github.com/edri-io/edri/core/internal/sessions"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 )
@@ -18,7 +21,7 @@ func Dump(t testing.TB, c *State) string {
 	v := c.View()
 	defer v.Close()
 	var b strings.Builder
-	names := append([]string(nil), coreTables...)
+	names := append([]string(nil), rows.CoreTables...)
 	if c.mux != nil {
 		for _, machine := range c.mux.machines {
 			names = append(names, machine.Name)
@@ -61,18 +64,18 @@ func digest(b []byte) string {
 // fingerprint rows there are.
 func WindowBounds(t testing.TB, c *State) (floor, last uint64, rows int) {
 	t.Helper()
-	it := c.tx.Scan(c.tables.fingerprints, nil, nil, false)
+	it := c.tx.Scan(c.tables.Fingerprints, nil, nil, false)
 	defer it.Close()
 	for it.Next() {
 		rows++
 	}
-	return c.window.floor, c.window.last, rows
+	return c.recent.Floor(), uint64(c.meta.Mark.Last), rows
 }
 
 // The limits that tests run into.
 const (
-	MaxKeptResults = maxKeptResults
-	MaxKeptBytes   = maxKeptBytes
+	MaxKeptResults = sessions.MaxKeptResults
+	MaxKeptBytes   = sessions.MaxKeptBytes
 )
 
 // Operations returns the names of all operations, by number.
@@ -106,15 +109,15 @@ func (m *Mux) Decode(number uint32, body []byte) (err error) {
 	case ok:
 		return e.Row.(interface{ decodes([]byte) error }).decodes(body)
 	case number == ops.Append:
-		_, err = decodeAppend(body)
+		_, err = codec.DecodeAppend(body)
 	case number == ops.OpenProducer || number == ops.DeleteProducer:
-		_, err = decodeProducer(body)
+		_, err = codec.DecodeProducer(body)
 	case number == ops.OpenSession || number == ops.CloseSession:
-		err = decodeEmpty(body)
+		err = codec.DecodeEmpty(body)
 	case isInternal(number):
-		_, err = decodeInternal(body)
+		_, err = codec.DecodeClusterOp(body)
 	default:
-		err = errRow
+		err = rows.ErrCorrupt
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/store"
 )
 
@@ -31,17 +32,17 @@ func (c *State) PinDurable() (*DurablePin, error) {
 }
 
 func (p *DurablePin) read(c *State) error {
-	row, err := p.State.Get(c.tables.meta, metaKey)
+	row, err := p.State.Get(c.tables.Meta, rows.MetaKey)
 	if err != nil || row == nil {
 		return err
 	}
-	if p.Meta, err = decodeMeta(row); err != nil {
+	if p.Meta, err = rows.DecodeMeta(row); err != nil {
 		return fmt.Errorf("%w: %w", store.ErrCorrupt, err)
 	}
-	if row, err = p.State.Get(c.tables.meta, configurationKey); err != nil {
+	if row, err = p.State.Get(c.tables.Meta, rows.ConfigurationKey); err != nil {
 		return err
 	}
-	p.configIndex, p.configuration, err = decodeConfiguration(row)
+	p.configIndex, p.configuration, err = rows.DecodeConfiguration(row)
 	return err
 }
 

@@ -2,7 +2,6 @@ package core
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 
 	"github.com/edri-io/edri/event"
@@ -17,10 +16,6 @@ const (
 	entryHeaderBytes = 41
 	entryCountOffset = 37
 )
-
-// ErrUndecodable says that this node cannot decode a committed Raft entry. The node must stop instead of skipping the
-// entry, because other nodes may have applied it.
-var ErrUndecodable = errors.New("entry cannot be decoded")
 
 // EntryHeader is the header that the leader writes into each Raft entry. It carries the time, because nodes must not
 // read their own clocks while they apply an entry.

@@ -3,6 +3,8 @@ package core
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -43,7 +45,7 @@ func (c *State) erase(encoded []byte) error {
 		return fmt.Errorf("%w: erase: %w", ErrUndecodable, err)
 	}
 	f := h.Fingerprint()
-	r, err := c.append(nil, &appendOp{stream: []byte(event.AuditStream), expected: event.ExpectAny, event: encoded}, &f)
+	r, err := c.append(nil, &codec.Append{Stream: []byte(event.AuditStream), Expected: event.ExpectAny, Event: encoded}, &f)
 	if err != nil {
 		return err
 	}
@@ -53,13 +55,13 @@ func (c *State) erase(encoded []byte) error {
 	c.segmentBytes = 1
 	c.merge()
 	c.segmentBytes = segmentBytes
-	c.put(c.tables.settings, []byte(settingErased), be8(uint64(r.position)))
-	c.put(c.tables.settings, []byte(settingErasedLog), be8(c.meta.Index))
+	c.table(c.tables.Settings).Put([]byte(settingErased), rows.BE8(uint64(r.Position)))
+	c.table(c.tables.Settings).Put([]byte(settingErasedLog), rows.BE8(c.meta.Index))
 	if c.meta.Feature >= feature.EraseResults {
-		c.eraseResults()
+		c.sessions.DropResults(func(result []byte) bool { return codec.HasUserData(result, c.mux.quotes) })
 	}
 	if c.meta.Feature >= feature.EraseQueueKeys {
-		c.put(c.tables.settings, []byte(settingErasedIncarnation), be8(c.meta.Incarnation))
+		c.table(c.tables.Settings).Put([]byte(settingErasedIncarnation), rows.BE8(c.meta.Incarnation))
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 )
@@ -19,20 +20,20 @@ var beforeIDsKey = []byte("before ids")
 // the feature level.
 func (c *State) noteLastBeforeIDs(level uint32) {
 	if c.meta.Feature < feature.DeliveryIDs && level >= feature.DeliveryIDs && c.meta.Mark.Last > 0 {
-		c.put(c.tables.meta, beforeIDsKey, be8(uint64(c.meta.Mark.Last)))
+		c.table(c.tables.Meta).Put(beforeIDsKey, rows.BE8(uint64(c.meta.Mark.Last)))
 	}
 }
 
 // LastBeforeIDs returns the journal's last position before the cluster reached the feature level feature.DeliveryIDs.
 // That level changes how the ids of deliveries are made. Events up to this position keep the old form.
 func (v *View) LastBeforeIDs() (event.Position, error) {
-	return parseLastBeforeIDs(v.state.Get(v.core.tables.meta, beforeIDsKey))
+	return parseLastBeforeIDs(v.state.Get(v.tables.Meta, beforeIDsKey))
 }
 
 // LastBeforeIDs returns the position of the last event whose deliveries keep the old form of ids; see
 // View.LastBeforeIDs.
 func (t *Tx) LastBeforeIDs() (event.Position, error) {
-	return parseLastBeforeIDs(t.tx.Get(t.core.tables.meta, beforeIDsKey))
+	return parseLastBeforeIDs(t.tx.Get(t.core.tables.Meta, beforeIDsKey))
 }
 
 func parseLastBeforeIDs(row []byte, err error) (event.Position, error) {
@@ -40,9 +41,9 @@ func parseLastBeforeIDs(row []byte, err error) (event.Position, error) {
 		return 0, err
 	}
 	if len(row) != 8 {
-		return 0, fmt.Errorf("%w: the last position before ids has %d bytes", errRow, len(row))
+		return 0, fmt.Errorf("%w: the last position before ids has %d bytes", rows.ErrCorrupt, len(row))
 	}
-	return event.Position(be64(row)), nil
+	return event.Position(rows.Uint64(row)), nil
 }
 
 // EventID returns a new id for one of edri's own events.

@@ -1,6 +1,9 @@
 package core
 
-import "github.com/edri-io/edri/event"
+import (
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/event"
+)
 
 // A guard is the first operation of a commit, and decides whether the other operations are executed. If the guard
 // fails, the commit fails with only the guard's error.
@@ -35,19 +38,19 @@ func (o *Operation[T]) passedBody(tx *Tx, body []byte, first event.Position) err
 
 // guardOf returns a commit's first operation, and reports whether it is a guard. A guard must succeed before the other
 // operations run.
-func (m *Mux) guardOf(list []op) (entry, bool) {
+func (m *Mux) guardOf(list []codec.Op) (entry, bool) {
 	if len(list) < 2 {
 		return entry{}, false
 	}
-	e, ok := m.find(list[0].number)
+	e, ok := m.find(list[0].Number)
 	return e, ok && e.columns().guards
 }
 
 // checkGuard refuses operation i if it is a misplaced guard. A guard decides whether the other operations run, so it
 // must come first in an all-or-nothing commit.
-func (m *Mux) checkGuard(c *commit, i int) *event.Error {
-	e, ok := m.find(c.ops[i].number)
-	if !ok || !e.columns().guards || i == 0 && (len(c.ops) > 1 || e.columns().leads) && !c.each {
+func (m *Mux) checkGuard(c *codec.Commit, i int) *event.Error {
+	e, ok := m.find(c.Ops[i].Number)
+	if !ok || !e.columns().guards || i == 0 && (len(c.Ops) > 1 || e.columns().leads) && !c.Each {
 		return nil
 	}
 	return event.Errorf(event.CodeInvalid, "%s must stand first, before other operations, in a commit without each", e.columns().name)
@@ -62,15 +65,15 @@ func (c *State) noteFirst(p event.Position) {
 
 // passGuard runs after all operations of a commit have succeeded. If the first operation has registered a callback with
 // Operation.Guards, passGuard calls it.
-func (c *State) passGuard(list []op) error {
+func (c *State) passGuard(list []codec.Op) error {
 	guard, ok := c.mux.guardOf(list)
 	if !ok {
 		return nil
 	}
 	c.noteFirst(c.lastPosition())
 	name := guard.machine.Name
-	tx := Tx{core: c, tx: c.overlay, machine: name, table: c.tables.machines[name]}
-	if err := guard.passedBody(&tx, list[0].body, c.first); err != nil {
+	tx := Tx{core: c, tx: c.overlay, machine: name, table: c.tables.Machines[name]}
+	if err := guard.passedBody(&tx, list[0].Body, c.first); err != nil {
 		return fatalError{err}
 	}
 	return nil

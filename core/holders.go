@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
@@ -52,7 +53,7 @@ func (v *View) Holders(now int64) (holders []Holder, err error) {
 		if s.pin == nil {
 			continue
 		}
-		machine, pin, err := v.core.mux.pinOf(s.pin)
+		machine, pin, err := v.mux.pinOf(s.pin)
 		if err != nil {
 			return nil, err
 		}
@@ -80,10 +81,10 @@ func (v *View) historyStep(now int64) (s ruleStep, err error) {
 	if s.stop, err = v.Wanted(now); err != nil {
 		return s, err
 	}
-	it := v.state.Scan(v.core.tables.pins, nil, be8(uint64(s.stop)), false)
+	it := v.state.Scan(v.tables.Pins, nil, rows.BE8(uint64(s.stop)), false)
 	defer it.Close()
 	if it.Next() && len(it.Key()) >= 8 {
-		s.stop, s.pin = event.Position(be64(it.Key())), append([]byte(nil), it.Key()...)
+		s.stop, s.pin = event.Position(rows.Uint64(it.Key())), append([]byte(nil), it.Key()...)
 	}
 	return s, it.Err()
 }
@@ -113,11 +114,11 @@ func (v *View) ruleSteps(now int64, look func(*Rule) bool) (steps []ruleStep, er
 // stopAtPins lowers the position at which each retention rule stops deleting, to spare events that are still needed.
 // Subscriptions and other objects declare that need with Tx.Pin.
 func (v *View) stopAtPins(now int64, steps []ruleStep) error {
-	it := v.state.Scan(v.core.tables.pins, nil, nil, false)
+	it := v.state.Scan(v.tables.Pins, nil, nil, false)
 	defer it.Close()
 	passed := map[hold]event.Position{}
 	for open := len(steps) > 0; open && it.Next(); {
-		machine, pin, err := v.core.mux.pinOf(it.Key())
+		machine, pin, err := v.mux.pinOf(it.Key())
 		if err != nil {
 			return err
 		}
@@ -203,7 +204,7 @@ func (c *State) firstBlockingPin(after, through event.Position) (event.Position,
 	if c.meta.Feature < feature.NarrowHolds {
 		after = 0
 	}
-	it := c.tx.Scan(c.tables.pins, be8(uint64(after)+1), be8(uint64(through)+1), false)
+	it := c.tx.Scan(c.tables.Pins, rows.BE8(uint64(after)+1), rows.BE8(uint64(through)+1), false)
 	defer it.Close()
 	for it.Next() {
 		machine, pin, err := c.mux.pinOf(it.Key())

@@ -2,41 +2,16 @@ package core
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Deleted data may remain in the state: in the results that client sessions keep for retries, in rows of state
 // machines, and in the state file's free pages. An erasure cleans these three places in that order.
 
-// eraseResults drops the commit results that client sessions keep for retries, if they may contain deleted data. A
-// client that retries such a commit gets the error outcome_unknown, as for any result that is no longer kept.
-func (c *State) eraseResults() {
-	for _, id := range slices.Sorted(maps.Keys(c.sessions.byID)) {
-		if s := c.sessions.byID[id]; s.dropIf(c.mux.hasUserData) {
-			c.sessions.touch(s)
-		}
-	}
-}
-
-// hasUserData reports whether an edri.v1.CommitResult may contain users' data. That is true if it has a state machine's
-// stored data, or an error, because error messages name keys, runs and ids.
-func (m *Mux) hasUserData(result []byte) bool {
-	for f := wire.Walk(result); f.Next(); {
-		if f.Number == fieldResultError || f.Number == fieldResults && m.opHasUserData(f.Bytes) {
-			return true
-		}
-	}
-	return false
-}
-
-func (m *Mux) opHasUserData(result []byte) bool {
-	if f := wire.Walk(result); f.Next() && f.Number == fieldOpError {
-		return true
-	}
+// quotes reports whether an encoded edri.v1.OpResult contains data that a state machine stores.
+func (m *Mux) quotes(result []byte) bool {
 	return m != nil && slices.ContainsFunc(m.machines, func(s StateMachine) bool { return s.Quotes != nil && s.Quotes(result) })
 }
 
@@ -52,10 +27,10 @@ type Leftover struct {
 
 // Leftovers asks all state machines for rows that still contain data that was deleted before an erasure.
 func (v *View) Leftovers(erasure event.Position) (all []Leftover, err error) {
-	if v.core.mux == nil {
+	if v.mux == nil {
 		return nil, nil
 	}
-	for _, machine := range v.core.mux.machines {
+	for _, machine := range v.mux.machines {
 		if machine.Leftovers == nil {
 			continue
 		}

@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -36,15 +37,15 @@ func (c *State) FeatureLevel() uint32 { return c.published.Load().Feature }
 // Only the levels that Operation.Since and Operation.SinceFor set count. All other operations are allowed at
 // feature.Floor, below which a node proposes nothing.
 func (m *Mux) NeededLevel(sealed []byte) uint32 {
-	var few [4]op
-	c := commit{ops: few[:0]}
+	var few [4]codec.Op
+	c := codec.Commit{Ops: few[:0]}
 	needed := uint32(feature.First)
-	if decodeSealed(&c, sealed) != nil {
+	if codec.DecodeSealed(&c, sealed) != nil {
 		return needed // other checks reject a malformed commit
 	}
-	for _, o := range c.ops {
-		if e, ok := m.find(o.number); ok {
-			needed = max(needed, e.levelOfBody(o.body))
+	for _, o := range c.Ops {
+		if e, ok := m.find(o.Number); ok {
+			needed = max(needed, e.levelOfBody(o.Body))
 		}
 	}
 	return needed

@@ -1,13 +1,13 @@
 package core
 
 import (
-	"bytes"
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/archived"
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/origin"
-	"github.com/edri-io/edri/store"
 )
 
 // incarnationGap is how far a restored cluster moves the counter that gives sessions and runs their unique numbers. The
@@ -38,28 +38,19 @@ type Lineage struct {
 // be distinguished from results of the old cluster. Clients notice the new epoch and open new sessions. The members of
 // the old cluster are marked as removed, so an old node stops if it contacts the new cluster.
 func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
-	for _, s := range c.sessions.byID {
-		if s.producer == "" {
-			c.sessions.remove(s)
-			ended++
-		}
-	}
-	if err := c.removeMembers(l.Former); err != nil {
+	ended, producers = c.sessions.KeepOnlyProducers()
+	if err := c.members.Restart(l.Self, l.Former); err != nil {
 		return 0, 0, err
 	}
-	if err := c.deleteAll(c.tables.changes); err != nil {
-		return 0, 0, fmt.Errorf("read changes: %w", err)
-	}
 	c.pause(l.Paused)
-	c.put(c.tables.members, []byte(l.Self.ServerID), l.Self.appendRow(nil))
-	c.tx.Put(c.tables.meta, configurationKey, append(be8(c.meta.Index), l.Configuration...))
+	c.tx.Put(c.tables.Meta, rows.ConfigurationKey, append(rows.BE8(c.meta.Index), l.Configuration...))
 	if err := c.branch(l.Epoch); err != nil {
 		return 0, 0, err
 	}
 	if !l.Site.IsZero() {
-		c.put(c.tables.meta, lineageKey, origin.Lineage{{Epoch: l.Site}, {Epoch: l.Epoch, After: c.meta.Mark.Last}}.Append(nil))
+		c.table(c.tables.Meta).Put(lineageKey, origin.Lineage{{Epoch: l.Site}, {Epoch: l.Epoch, After: c.meta.Mark.Last}}.Append(nil))
 		// A cluster with a new id needs its own archive. It must never take over the archive of the original cluster.
-		if err := c.deleteArchiveRows(archiveKeys); err != nil {
+		if err := archived.DeleteAll(c.table(c.tables.Meta)); err != nil {
 			return 0, 0, err
 		}
 	}
@@ -78,7 +69,7 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	}
 	c.changed = true
 	c.Publish()
-	return ended, len(c.sessions.byID), nil
+	return ended, producers, nil
 }
 
 // runRestoreHooks lets the state machines change their rows for the new cluster.
@@ -90,42 +81,9 @@ func (c *State) runRestoreHooks() error {
 		if m.Restored == nil {
 			continue
 		}
-		if err := m.Restored(&Tx{core: c, tx: c.tx, machine: m.Name, table: c.tables.of(m.Name)}); err != nil {
+		if err := m.Restored(&Tx{core: c, tx: c.tx, machine: m.Name, table: c.tables.Of(m.Name)}); err != nil {
 			return fmt.Errorf("restore %s: %w", m.Name, err)
 		}
 	}
 	return nil
-}
-
-// removeMembers marks the given servers, and all servers in the table "members", as permanently removed.
-func (c *State) removeMembers(former []string) error {
-	keys, err := c.keys(c.tables.members)
-	if err != nil {
-		return fmt.Errorf("read members: %w", err)
-	}
-	for _, id := range former {
-		keys = append(keys, []byte(id))
-	}
-	for _, key := range keys {
-		c.put(c.tables.members, key, Member{Removed: true}.appendRow(nil))
-	}
-	return nil
-}
-
-func (c *State) deleteAll(table store.Table) error {
-	keys, err := c.keys(table)
-	for _, key := range keys {
-		c.tx.Delete(table, key)
-	}
-	return err
-}
-
-// keys returns all keys of a table. Use it only for small tables.
-func (c *State) keys(table store.Table) (keys [][]byte, err error) {
-	it := c.tx.Scan(table, nil, nil, false)
-	defer it.Close()
-	for it.Next() {
-		keys = append(keys, bytes.Clone(it.Key()))
-	}
-	return keys, it.Err()
 }

@@ -24,24 +24,6 @@ const (
 	maxListed = 1000
 )
 
-// Cause says why events are deleted. Its values appear in the events that tell a reader about deleted
-// events which it still needed.
-type Cause string
-
-// The values of Cause: a purge of a stream, a retention rule, or the retention of the whole journal.
-const (
-	ByPurge     Cause = "purge"
-	ByRule      Cause = "rule"
-	ByRetention Cause = "retention"
-)
-
-// These causes appear only in recorded losses: a subscription's changed filter skips the events, or the other side of a
-// link has deleted them.
-const (
-	ByFilter Cause = "filter"
-	ByGap    Cause = "gap"
-)
-
 // Deletion selects events that are about to be deleted.
 type Deletion struct {
 	By Cause
@@ -109,10 +91,10 @@ type Search struct {
 // error has the code compacted if a journal file was deleted during the search.
 func (v *View) Losses(d Deletion) (all []Loss, err error) {
 	s := &Search{Deletion: d, View: v}
-	if err := s.narrow(); err != nil || s.From > s.To || v.core.mux == nil {
+	if err := s.narrow(); err != nil || s.From > s.To || v.mux == nil {
 		return nil, err
 	}
-	for _, machine := range v.core.mux.machines {
+	for _, machine := range v.mux.machines {
 		if machine.Losses == nil {
 			continue
 		}
@@ -290,10 +272,10 @@ type Unreached struct {
 // Unreached returns the places that may keep a copy of the purged streams' data, even after an erasure. If no purge is
 // given, it returns the places that may keep any deleted data.
 func (v *View) Unreached(purge *Deletion) (all []Unreached, err error) {
-	if v.core.mux == nil {
+	if v.mux == nil {
 		return nil, nil
 	}
-	for _, machine := range v.core.mux.machines {
+	for _, machine := range v.mux.machines {
 		if machine.Unreached == nil {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/lost"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -109,7 +110,7 @@ func appendLoss(list []byte, d Deletion, l Loss, exact bool) []byte {
 		list = binary.AppendUvarint(list, n)
 	}
 	if exact {
-		list = l.positions.append(list)
+		list = l.positions.Append(list)
 	}
 	return list
 }
@@ -122,7 +123,7 @@ func readLoss(r *wire.Row, d Deletion) Loss {
 	l.From = max(event.Position(r.Uvarint()), d.From)
 	l.To = min(event.Position(r.Uvarint()), d.To)
 	if flags&flagRanges != 0 {
-		l.positions = readRanges(r).Within(l.From, l.To)
+		l.positions = lost.ReadRanges(r).Within(l.From, l.To)
 	} else {
 		l.positions.Add(l.From, l.To)
 	}

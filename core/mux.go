@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
@@ -111,7 +112,7 @@ func NewMux(machines ...Machine) (*Mux, error) {
 	for i := range m.machines {
 		machine := &m.machines[i]
 		_, taken := m.byName[machine.Name]
-		if machine.Name == "" || strings.Trim(machine.Name, "abcdefghijklmnopqrstuvwxyz") != "" || taken || slices.Contains(coreTables, machine.Name) {
+		if machine.Name == "" || strings.Trim(machine.Name, "abcdefghijklmnopqrstuvwxyz") != "" || taken || slices.Contains(rows.CoreTables, machine.Name) {
 			return nil, fmt.Errorf("state machine %q: name is taken or not lower-case letters", machine.Name)
 		}
 		m.byName[machine.Name] = i
@@ -183,4 +184,14 @@ func (s *StateMachine) row(op uint32) (Row, error) {
 		}
 	}
 	return nil, event.Errorf(event.CodeInvalid, "unknown operation %d", op)
+}
+
+// names returns the names of the state machines, in their order.
+func (m *Mux) names() (names []string) {
+	if m != nil {
+		for _, machine := range m.machines {
+			names = append(names, machine.Name)
+		}
+	}
+	return names
 }

@@ -67,17 +67,17 @@ func (c *State) dropStreams(list []byte) error {
 	r := wire.ReadRow(list)
 	for r.More() {
 		name := r.Text()
-		stream, err := c.heads.get(c.tx, c.tables.streams, name)
+		stream, err := c.heads.Get(name)
 		if err != nil {
 			return err
 		}
 		// Check again, because a new run may have reused the id since the leader's search.
-		gone := max(c.meta.Mark.First, c.purges.Gone(eventsOf(stream.name))+1)
-		if stream.revision == 0 || stream.position >= gone || !strings.HasPrefix(stream.name, event.RunStreamPrefix) {
+		gone := max(c.meta.Mark.First, c.purges.Gone(eventsOf(stream.Name))+1)
+		if stream.Revision == 0 || stream.Position >= gone || !strings.HasPrefix(stream.Name, event.RunStreamPrefix) {
 			continue
 		}
-		c.heads.drop(stream)
-		c.tx.Delete(c.tables.streams, name)
+		c.heads.Drop(stream)
+		c.tx.Delete(c.tables.Streams, name)
 	}
 	return r.Done(ErrUndecodable, "drop_streams")
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 )
@@ -45,7 +46,7 @@ type Row interface {
 	aloneWith(body []byte) *event.Error
 	passedBody(tx *Tx, body []byte, first event.Position) error
 	rightsOf(v *View, body []byte) ([]Right, error)
-	rightsAfter(v *View, body []byte, earlier []op) []Right
+	rightsAfter(v *View, body []byte, earlier []codec.Op) []Right
 }
 
 // row has the fields of an Operation that do not depend on the message's type.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/store"
@@ -32,19 +33,19 @@ func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...strin
 		unneeded = 0
 	}
 	for _, name := range streams {
-		stream, err := c.heads.get(c.tx, c.tables.streams, []byte(name))
+		stream, err := c.heads.Get([]byte(name))
 		if err != nil {
 			return err
 		}
-		if stream.revision == 0 {
+		if stream.Revision == 0 {
 			continue
 		}
-		if stream.position > unneeded && stream.position >= t.First() && c.purges.Len() < maxPurges/2 {
-			c.purges.Set(name, stream.position)
-			t.putIn(c.tables.purges, []byte(name), be8(uint64(stream.position)))
+		if stream.Position > unneeded && stream.Position >= t.First() && c.purges.Len() < maxPurges/2 {
+			c.purges.Set(name, stream.Position)
+			t.putIn(c.tables.Purges, []byte(name), rows.BE8(uint64(stream.Position)))
 		}
-		c.heads.drop(stream)
-		t.tx.Delete(c.tables.streams, []byte(name))
+		c.heads.Drop(stream)
+		t.tx.Delete(c.tables.Streams, []byte(name))
 	}
 	c.retentionChanged = true
 	return t.endUpTo(prefix, min(unneeded, c.meta.Mark.Last))
@@ -55,13 +56,13 @@ func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...strin
 func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
 	// Streams created in this batch of Raft entries are not in the table yet. Check them too, because nodes batch
 	// entries differently and must all get the same result.
-	for _, h := range t.core.heads.dirty {
-		if rest, ok := strings.CutPrefix(h.name, prefix); ok && h.revision > 0 && (rest < "1" || rest[0] > '9') {
+	for _, h := range t.core.heads.Changed() {
+		if rest, ok := strings.CutPrefix(h.Name, prefix); ok && h.Revision > 0 && (rest < "1" || rest[0] > '9') {
 			return true, nil
 		}
 	}
-	for _, span := range [...][2][]byte{{[]byte(prefix), []byte(prefix + "1")}, {prefixEnd(prefix + "9"), prefixEnd(prefix)}} {
-		it := t.tx.Scan(t.core.tables.streams, span[0], span[1], false)
+	for _, span := range [...][2][]byte{{[]byte(prefix), []byte(prefix + "1")}, {rows.PrefixEnd(prefix + "9"), rows.PrefixEnd(prefix)}} {
+		it := t.tx.Scan(t.core.tables.Streams, span[0], span[1], false)
 		found, err := it.Next(), it.Err()
 		it.Close()
 		if found || err != nil {
@@ -79,7 +80,7 @@ func (t *Tx) endUpTo(prefix string, through event.Position) error {
 	if t.Feature() >= feature.SpareOldStreams {
 		rule.TypePrefix = strings.ReplaceAll(prefix, "/", ".")
 	}
-	row, err := t.tx.Get(c.tables.settings, rule.key())
+	row, err := t.tx.Get(c.tables.Settings, rule.key())
 	if err == nil && row != nil {
 		rule, err = decodeRule(rule.key(), row)
 	}
@@ -90,10 +91,10 @@ func (t *Tx) endUpTo(prefix string, through event.Position) error {
 		return nil
 	}
 	rule.Through = through
-	t.putIn(c.tables.settings, rule.key(), rule.row())
+	t.putIn(c.tables.Settings, rule.key(), rule.row())
 	c.purges.SetRule(rule.ended())
 	var replaced [][]byte
-	it := t.tx.Scan(c.tables.purges, []byte(prefix), prefixEnd(prefix), false)
+	it := t.tx.Scan(c.tables.Purges, []byte(prefix), rows.PrefixEnd(prefix), false)
 	for it.Next() {
 		if c.purges.Through(string(it.Key())) <= rule.Through {
 			replaced = append(replaced, bytes.Clone(it.Key()))
@@ -103,26 +104,26 @@ func (t *Tx) endUpTo(prefix string, through event.Position) error {
 	it.Close()
 	for _, name := range replaced {
 		if rule.TypePrefix != "" {
-			stream, err := c.heads.get(c.tx, c.tables.streams, name)
+			stream, err := c.heads.Get(name)
 			if err != nil {
 				return err
 			}
-			if stream.revision > 0 {
+			if stream.Revision > 0 {
 				continue // keep the purge: the stream still exists, and may have a user's events
 			}
 		}
 		c.purges.Unset(string(name))
-		t.deleteIn(c.tables.purges, name)
+		t.deleteIn(c.tables.Purges, name)
 	}
 	return err
 }
 
 func (t *Tx) putIn(table store.Table, key, value []byte) {
-	t.core.hashRow(table, key, value, false)
+	t.core.hash.Row(table, key, value, false)
 	t.tx.Put(table, key, value)
 }
 
 func (t *Tx) deleteIn(table store.Table, key []byte) {
-	t.core.hashRow(table, key, nil, true)
+	t.core.hash.Row(table, key, nil, true)
 	t.tx.Delete(table, key)
 }

@@ -1,5 +1,7 @@
 package core
 
+import "github.com/edri-io/edri/core/internal/rows"
+
 // Paused reports whether the state was restored and has not been resumed yet. The result includes changes that are
 // applied but not yet visible to readers. Any goroutine may call it.
 func (c *State) Paused() bool { return c.paused.Load() }
@@ -7,10 +9,10 @@ func (c *State) Paused() bool { return c.paused.Load() }
 // pause sets or clears SettingPaused in a restored state.
 func (c *State) pause(paused bool) {
 	if !paused {
-		c.delete(c.tables.settings, []byte(SettingPaused))
+		c.table(c.tables.Settings).Delete([]byte(SettingPaused))
 		return
 	}
-	c.put(c.tables.settings, []byte(SettingPaused), be8(1))
+	c.table(c.tables.Settings).Put([]byte(SettingPaused), rows.BE8(1))
 }
 
 func (c *State) loadPaused() error {

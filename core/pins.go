@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 )
 
@@ -29,16 +30,16 @@ func (t *Tx) Pin(position event.Position, name []byte) error {
 		return e
 	}
 	key, value := t.pinKey(position, name), []byte{1}
-	t.core.hashRow(t.core.tables.pins, key, value, false)
-	t.tx.Put(t.core.tables.pins, key, value)
+	t.core.hash.Row(t.core.tables.Pins, key, value, false)
+	t.tx.Put(t.core.tables.Pins, key, value)
 	return nil
 }
 
 // Unpin ends the protection from retention that Pin set with the same position and name, if there is any.
 func (t *Tx) Unpin(position event.Position, name []byte) {
 	key := t.pinKey(position, name)
-	t.core.hashRow(t.core.tables.pins, key, nil, true)
-	t.tx.Delete(t.core.tables.pins, key)
+	t.core.hash.Row(t.core.tables.Pins, key, nil, true)
+	t.tx.Delete(t.core.tables.Pins, key)
 }
 
 func (t *Tx) pinKey(position event.Position, name []byte) []byte {
@@ -62,15 +63,15 @@ type Pin struct {
 func (v *View) Pins(machine string, after Pin, below event.Position) iter.Seq2[Pin, error] {
 	lo, mark := append(pinKey(after.Position, machine, after.Name), 0), append([]byte(machine), 0)
 	return func(yield func(Pin, error) bool) {
-		it := v.state.Scan(v.core.tables.pins, lo, be8(uint64(below)), false)
+		it := v.state.Scan(v.tables.Pins, lo, rows.BE8(uint64(below)), false)
 		defer it.Close()
 		for it.Next() {
 			if len(it.Key()) < 8 {
-				yield(Pin{}, fmt.Errorf("%w: a pin's key has %d bytes", errRow, len(it.Key())))
+				yield(Pin{}, fmt.Errorf("%w: a pin's key has %d bytes", rows.ErrCorrupt, len(it.Key())))
 				return
 			}
 			name, own := bytes.CutPrefix(it.Key()[8:], mark)
-			if own && !yield(Pin{event.Position(be64(it.Key())), bytes.Clone(name)}, nil) {
+			if own && !yield(Pin{event.Position(rows.Uint64(it.Key())), bytes.Clone(name)}, nil) {
 				return
 			}
 		}

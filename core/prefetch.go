@@ -1,7 +1,7 @@
 package core
 
 import (
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/store"
 )
@@ -18,11 +18,7 @@ type Prefetch struct {
 func (p Prefetch) Row(key []byte) { p.core.tx.Prefetch(p.table, key) }
 
 // Stream prefetches the row of a stream that the operation appends to.
-func (p Prefetch) Stream(name []byte) {
-	if p.core.heads.byName[string(name)] == nil {
-		p.core.tx.Prefetch(p.core.tables.streams, name)
-	}
-}
+func (p Prefetch) Stream(name []byte) { p.core.heads.Prefetch(name) }
 
 // Get reads a row of the machine's table, or returns nil. Use it to find the key of another row to prefetch. The row
 // may lack the changes of earlier operations, which may not have been executed yet.
@@ -43,37 +39,21 @@ func (o *Operation[T]) Prefetches(name func(Prefetch, T)) *Operation[T] {
 }
 
 // prefetchRows starts to read the rows of commits that are executed next.
-func (c *State) prefetchRows(commits []commit) {
+func (c *State) prefetchRows(commits []codec.Commit) {
 	for i := range commits {
-		for _, o := range commits[i].ops {
+		for _, o := range commits[i].Ops {
 			c.prefetchOp(o)
 		}
 	}
 }
 
-func (c *State) prefetchOp(o op) {
-	if o.number == ops.Append {
-		Prefetch{core: c}.Stream(streamOfAppend(o.body))
+func (c *State) prefetchOp(o codec.Op) {
+	if o.Number == ops.Append {
+		Prefetch{core: c}.Stream(codec.StreamOfAppend(o.Body))
 		return
 	}
-	e, ok := c.mux.find(o.number)
+	e, ok := c.mux.find(o.Number)
 	if ok && e.columns().prefetch != nil {
-		e.columns().prefetch(Prefetch{core: c, table: c.tables.machines[e.machine.Name]}, o.body)
+		e.columns().prefetch(Prefetch{core: c, table: c.tables.Machines[e.machine.Name]}, o.Body)
 	}
-}
-
-// streamOfAppend returns the name of the stream to which an encoded append writes, or nil if the append is malformed.
-func streamOfAppend(body []byte) []byte {
-	a, err := decodeAppend(body)
-	if err != nil {
-		return nil
-	}
-	if len(a.stream) > 0 {
-		return a.stream
-	}
-	h, err := event.ScanHeader(a.event)
-	if err != nil {
-		return nil
-	}
-	return h.DefaultStream()
 }

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/format/wire"
 )
 
 func TestAPrefetchReadsItsMachinesRowsAndChangesNothing(t *testing.T) {
@@ -43,9 +43,9 @@ func TestAPrefetchReadsItsMachinesRowsAndChangesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c.prefetchRows([]commit{
-		{ops: []op{{ops.PutKey, []byte("a")}, {ops.DeleteKey, []byte("a")}, {ops.StartRun, nil}}},
-		{ops: []op{{ops.Append, []byte("malformed")}, {ops.PutKey, []byte("b")}}},
+	c.prefetchRows([]codec.Commit{
+		{Ops: []codec.Op{{Number: ops.PutKey, Body: []byte("a")}, {Number: ops.DeleteKey, Body: []byte("a")}, {Number: ops.StartRun, Body: nil}}},
+		{Ops: []codec.Op{{Number: ops.Append, Body: []byte("malformed")}, {Number: ops.PutKey, Body: []byte("b")}}},
 	})
 	if want := []string{"stored", ""}; !slices.Equal(found, want) {
 		t.Errorf("the prefetches found %q, want %q", found, want)
@@ -53,20 +53,5 @@ func TestAPrefetchReadsItsMachinesRowsAndChangesNothing(t *testing.T) {
 	c.Publish()
 	if dirty := c.DirtyBytes(); dirty != 0 {
 		t.Errorf("the prefetches have changed %d bytes", dirty)
-	}
-}
-
-func TestAPrefetchFindsTheStreamOfAnAppend(t *testing.T) {
-	t.Parallel()
-	e := event.Event{ID: "1", Source: "test", Type: "placed", Subject: "order"}
-	unnamed := wire.AppendBytes(nil, 4, event.AppendEvent(nil, &e))
-	for want, body := range map[string][]byte{
-		"named": append(wire.AppendBytes(nil, 1, []byte("named")), unnamed...),
-		"order": unnamed,
-		"":      []byte("malformed"),
-	} {
-		if got := streamOfAppend(body); string(got) != want {
-			t.Errorf("got the stream %q, want %q", got, want)
-		}
 	}
 }

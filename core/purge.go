@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -51,30 +52,30 @@ func purgeBody(stream string, before event.Revision, through event.Position) []b
 // The stream's revision, the hashes for duplicate detection and the client sessions do not change. The stream's row
 // stores the position permanently, because purged events may be appended again (duplicate.go).
 func (c *State) purge(stream []byte, before event.Revision, through event.Position, losses []byte) error {
-	head, err := c.heads.get(c.tx, c.tables.streams, stream)
+	head, err := c.heads.Get(stream)
 	if err != nil {
 		return err
 	}
-	name := head.name
+	name := head.Name
 	known := c.purges.Through(name)
 	gone := through < c.meta.Mark.First || through <= known
 	switch {
-	case head.revision == 0:
+	case head.Revision == 0:
 		return event.Errorf(event.CodeNotFound, "stream %q does not exist", name)
-	case before > head.revision+1 || through > head.position:
+	case before > head.Revision+1 || through > head.Position:
 		return event.Errorf(event.CodeInvalid, "purge stream %q before revision %d, position %d: it ends at revision %d, position %d",
-			name, before, through, head.revision, head.position)
+			name, before, through, head.Revision, head.Position)
 	case !gone && known == 0 && c.purges.Len() >= maxPurges:
 		return event.Errorf(event.CodeQuotaExceeded, "%d streams are purged and not yet past retention, no more may be", maxPurges)
 	}
 	if c.meta.Feature >= feature.StreamsInWindow {
-		c.heads.purge(head, through)
+		c.heads.Purge(head, through)
 	}
 	if gone {
 		return nil
 	}
 	c.purges.Set(name, through)
-	c.put(c.tables.purges, stream, be8(uint64(through)))
+	c.table(c.tables.Purges).Put(stream, rows.BE8(uint64(through)))
 	c.retentionChanged = true
 	if err := c.auditPurge(name, before); err != nil {
 		return err
@@ -86,25 +87,15 @@ func (c *State) purge(stream []byte, before event.Revision, through event.Positi
 // not notify readers that still need the events. It cannot be rolled back, so call it only from StateMachine.Lose.
 func (t *Tx) PurgeWhole(stream string) error {
 	c := t.core
-	head, err := c.heads.get(c.tx, c.tables.streams, []byte(stream))
-	if err != nil || head.revision == 0 || head.position < t.First() {
+	head, err := c.heads.Get([]byte(stream))
+	if err != nil || head.Revision == 0 || head.Position < t.First() {
 		return err
 	}
-	c.heads.purge(head, head.position)
-	c.purges.Set(stream, head.position)
-	t.putIn(c.tables.purges, []byte(stream), be8(uint64(head.position)))
+	c.heads.Purge(head, head.Position)
+	c.purges.Set(stream, head.Position)
+	t.putIn(c.tables.Purges, []byte(stream), rows.BE8(uint64(head.Position)))
 	c.retentionChanged = true
 	return nil
-}
-
-// WasPurged reports whether somebody has purged events of a stream.
-func (v *View) WasPurged(stream string) (bool, error) {
-	row, err := v.state.Get(v.core.tables.streams, []byte(stream))
-	if row == nil || err != nil {
-		return false, err
-	}
-	_, _, purged, err := decodeHead(row)
-	return purged > 0, err
 }
 
 // PurgeOf returns the events that a purge of a stream before the given revision would delete. The range's last position
@@ -141,21 +132,21 @@ func (v *View) purgeable(stream string, before event.Revision) (head StreamHead,
 	case before > head.Revision+1:
 		return head, event.Errorf(event.CodeInvalid, "purge stream %q before revision %d: its last revision is %d", stream, before, head.Revision)
 	}
-	return head, v.core.mux.CheckPurge(v, stream, before)
+	return head, v.mux.CheckPurge(v, stream, before)
 }
 
 func (c *State) loadPurges() error {
-	it := c.tx.Scan(c.tables.purges, nil, nil, false)
+	it := c.tx.Scan(c.tables.Purges, nil, nil, false)
 	defer it.Close()
 	for it.Next() {
 		if len(it.Value()) != 8 {
-			return fmt.Errorf("%w: purge of stream %q has %d bytes", errRow, it.Key(), len(it.Value()))
+			return fmt.Errorf("%w: purge of stream %q has %d bytes", rows.ErrCorrupt, it.Key(), len(it.Value()))
 		}
 		if isPurgedEventKey(it.Key()) {
-			c.purges.SetEvent(event.Position(be64(it.Value())))
+			c.purges.SetEvent(event.Position(rows.Uint64(it.Value())))
 			continue
 		}
-		c.purges.Set(string(it.Key()), event.Position(be64(it.Value())))
+		c.purges.Set(string(it.Key()), event.Position(rows.Uint64(it.Value())))
 	}
 	if err := it.Err(); err != nil {
 		return fmt.Errorf("read purges: %w", err)

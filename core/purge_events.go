@@ -3,12 +3,13 @@ package core
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 )
 
 // purgedEventKey is the key of a single purged event in the table of purges. No stream's name begins with
 // the byte 0xff, which is not UTF-8.
-func purgedEventKey(p event.Position) []byte { return append([]byte{0xff}, be8(uint64(p))...) }
+func purgedEventKey(p event.Position) []byte { return append([]byte{0xff}, rows.BE8(uint64(p))...) }
 
 func isPurgedEventKey(key []byte) bool { return len(key) == 9 && key[0] == 0xff }
 
@@ -17,7 +18,7 @@ func isPurgedEventKey(key []byte) bool { return len(key) == 9 && key[0] == 0xff 
 func (t *Tx) PurgeEvent(p event.Position) {
 	if c := t.core; p >= t.First() && !c.purges.HasEvent(p) {
 		c.purges.SetEvent(p)
-		t.putIn(c.tables.purges, purgedEventKey(p), be8(uint64(p)))
+		t.putIn(c.tables.Purges, purgedEventKey(p), rows.BE8(uint64(p)))
 		c.retentionChanged = true
 	}
 }
@@ -29,10 +30,10 @@ func (t *Tx) IsPurgedEvent(p event.Position) bool { return t.core.purges.HasEven
 // Dependents returns the operations to execute, in order, before a stream is purged up to a position. They purge
 // related events, which must be deleted together with the stream's events.
 func (v *View) Dependents(stream string, through event.Position) (all []Leftover, err error) {
-	if v.core.mux == nil {
+	if v.mux == nil {
 		return nil, nil
 	}
-	for _, machine := range v.core.mux.machines {
+	for _, machine := range v.mux.machines {
 		if machine.Dependents == nil {
 			continue
 		}

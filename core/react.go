@@ -81,7 +81,7 @@ func (c *State) react(layer *store.Tx, e Appended) error {
 			}
 			layer = c.overlay
 		}
-		tx := Tx{core: c, tx: layer, machine: r.machine.Name, table: c.tables.of(r.machine.Name)}
+		tx := Tx{core: c, tx: layer, machine: r.machine.Name, table: c.tables.Of(r.machine.Name)}
 		if !r.asked {
 			reacts, err := r.machine.Reacts(&tx)
 			if err != nil {

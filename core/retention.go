@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -26,7 +27,7 @@ func (c *State) retain(first event.Position, losses []byte) error {
 	if first > mark.Last+1 {
 		return event.Errorf(event.CodeInvalid, "nothing before position %d: the journal ends at %d", first, mark.Last)
 	}
-	pin, err := lowestPin(c.tx.Scan(c.tables.pins, nil, nil, false))
+	pin, err := lowestPin(c.tx.Scan(c.tables.Pins, nil, nil, false))
 	if err != nil {
 		return err
 	}
@@ -36,10 +37,10 @@ func (c *State) retain(first event.Position, losses []byte) error {
 	deleted := Deletion{By: ByRetention, From: mark.First, To: first - 1}
 	mark.First, c.retentionChanged = first, true
 	for _, stream := range c.purges.Forget(first) {
-		c.delete(c.tables.purges, []byte(stream))
+		c.table(c.tables.Purges).Delete([]byte(stream))
 	}
 	for _, p := range c.purges.ForgetEvents(first) {
-		c.delete(c.tables.purges, purgedEventKey(p))
+		c.table(c.tables.Purges).Delete(purgedEventKey(p))
 	}
 	if err := c.forgetRules(first); err != nil {
 		return err
@@ -120,7 +121,7 @@ func (v *View) FirstRetained(now int64) (event.Position, error) {
 	if err != nil || first == v.Mark.First {
 		return first, err
 	}
-	pin, err := lowestPin(v.state.Scan(v.core.tables.pins, nil, nil, false))
+	pin, err := lowestPin(v.state.Scan(v.tables.Pins, nil, nil, false))
 	return max(min(first, pin), v.Mark.First), err
 }
 
@@ -130,9 +131,9 @@ func lowestPin(it *store.Iterator) (event.Position, error) {
 	defer it.Close()
 	if it.Next() {
 		if len(it.Key()) < 8 {
-			return 0, fmt.Errorf("%w: a pin's key has %d bytes", errRow, len(it.Key()))
+			return 0, fmt.Errorf("%w: a pin's key has %d bytes", rows.ErrCorrupt, len(it.Key()))
 		}
-		return event.Position(be64(it.Key())), nil
+		return event.Position(rows.Uint64(it.Key())), nil
 	}
 	if err := it.Err(); err != nil {
 		return 0, fmt.Errorf("read pins: %w", err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 )
@@ -133,13 +134,13 @@ func (o *Operation[T]) NeedsAfter(rights func(v *View, message T, earlier uint32
 	return o
 }
 
-func (o *Operation[T]) rightsAfter(v *View, body []byte, earlier []op) []Right {
+func (o *Operation[T]) rightsAfter(v *View, body []byte, earlier []codec.Op) []Right {
 	message, err := o.decode(body)
 	if o.after == nil || err != nil {
 		return nil
 	}
 	for _, e := range slices.Backward(earlier) {
-		if rights := o.after(v, message, e.number, e.body); rights != nil {
+		if rights := o.after(v, message, e.Number, e.Body); rights != nil {
 			return rights
 		}
 	}
@@ -205,13 +206,13 @@ func Selects(stream, prefix string, own bool) Right {
 // Seal). An error means that the permissions of some operation are unknown. The callback was still called for the other
 // operations.
 func (m *Mux) Rights(v *View, b []byte, ask func(r Right)) (unseen bool, err error) {
-	var few [4]op
-	c := commit{ops: few[:0]}
-	if _, err := c.decode(b, math.MaxInt); err != nil {
+	var few [4]codec.Op
+	c := codec.Commit{Ops: few[:0]}
+	if _, err := c.Decode(b, math.MaxInt); err != nil {
 		return false, err
 	}
-	if c.session != 0 {
-		producer, found, err := v.producerOf(c.session)
+	if c.Session != 0 {
+		producer, found, err := v.ProducerOf(c.Session)
 		if err != nil {
 			return false, err
 		}
@@ -221,15 +222,15 @@ func (m *Mux) Rights(v *View, b []byte, ask func(r Right)) (unseen bool, err err
 		}
 	}
 	var settled []event.Position
-	for i, o := range c.ops {
+	for i, o := range c.Ops {
 		rights, unknown := m.rightsOf(v, o)
 		if unknown != nil && event.CodeOf(unknown) == event.CodeNotFound {
-			if after := m.rightsAfter(v, o, c.ops[:i]); after != nil {
+			if after := m.rightsAfter(v, o, c.Ops[:i]); after != nil {
 				rights, unknown = after, nil
 			}
 		}
 		for _, r := range rights {
-			if r.Delivered != 0 && !c.each {
+			if r.Delivered != 0 && !c.Each {
 				if r.Verb == Consume {
 					settled = append(settled, r.Delivered)
 				} else if slices.Contains(settled, r.Delivered) {
@@ -245,25 +246,25 @@ func (m *Mux) Rights(v *View, b []byte, ask func(r Right)) (unseen bool, err err
 	return unseen, err
 }
 
-func (m *Mux) rightsOf(v *View, o op) ([]Right, error) {
-	switch o.number {
+func (m *Mux) rightsOf(v *View, o codec.Op) ([]Right, error) {
+	switch o.Number {
 	case ops.Append:
-		a, err := decodeAppend(o.body)
-		return Appends(a.stream, a.event), err
+		a, err := codec.DecodeAppend(o.Body)
+		return Appends(a.Stream, a.Event), err
 	case ops.OpenProducer, ops.DeleteProducer:
-		name, err := decodeProducer(o.body)
+		name, err := codec.DecodeProducer(o.Body)
 		return []Right{{Verb: Produce, Object: Producers, Name: string(name)}}, err
 	}
-	if e, ok := m.find(o.number); ok {
-		return e.rightsOf(v, o.body)
+	if e, ok := m.find(o.Number); ok {
+		return e.rightsOf(v, o.Body)
 	}
 	return nil, nil
 }
 
-func (m *Mux) rightsAfter(v *View, o op, earlier []op) []Right {
-	if e, ok := m.find(o.number); ok {
+func (m *Mux) rightsAfter(v *View, o codec.Op, earlier []codec.Op) []Right {
+	if e, ok := m.find(o.Number); ok {
 		// The copy keeps the caller's slice from escaping to the heap for every commit.
-		return e.rightsAfter(v, o.body, slices.Clone(earlier))
+		return e.rightsAfter(v, o.Body, slices.Clone(earlier))
 	}
 	return nil
 }

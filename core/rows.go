@@ -1,5 +1,10 @@
 package core
 
+import (
+	"github.com/edri-io/edri/core/internal/members"
+	"github.com/edri-io/edri/core/internal/rows"
+)
+
 // Configuration is Raft's configuration of the cluster, in Raft's own bytes.
 type Configuration []byte
 
@@ -7,13 +12,13 @@ type Configuration []byte
 // Member, Meta or Configuration, or nil for any other kind of row.
 func DecodeRow(table string, key, value []byte) (any, error) {
 	switch {
-	case table == tableMembers:
-		return decoded(decodeMember(string(key), value))
-	case table != tableMeta:
-	case string(key) == string(metaKey):
-		return decoded(decodeMeta(value))
-	case string(key) == string(configurationKey):
-		_, configuration, err := decodeConfiguration(value)
+	case table == rows.TableMembers:
+		return decoded(members.DecodeMember(string(key), value))
+	case table != rows.TableMeta:
+	case string(key) == string(rows.MetaKey):
+		return decoded(rows.DecodeMeta(value))
+	case string(key) == string(rows.ConfigurationKey):
+		_, configuration, err := rows.DecodeConfiguration(value)
 		return decoded(Configuration(configuration), err)
 	}
 	return nil, nil

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -42,7 +44,7 @@ func (r *Rule) key() []byte {
 	return append(append(key, 0), r.TypePrefix...)
 }
 
-func (r *Rule) row() []byte { return append(be8(uint64(r.Age)), be8(uint64(r.Through))...) }
+func (r *Rule) row() []byte { return append(rows.BE8(uint64(r.Age)), rows.BE8(uint64(r.Through))...) }
 
 // ended converts the retention rule to a log.Rule, which tells the journal which events the rule has deleted.
 func (r *Rule) ended() log.Rule {
@@ -60,11 +62,11 @@ func decodeRule(key, row []byte) (Rule, error) {
 			names := key[len(ruleKeys):]
 			return Rule{
 				StreamPrefix: string(names[:i]), TypePrefix: string(names[i+1:]),
-				Age: time.Duration(be64(row)), Through: event.Position(be64(row[8:])),
+				Age: time.Duration(rows.Uint64(row)), Through: event.Position(rows.Uint64(row[8:])),
 			}, nil
 		}
 	}
-	return Rule{}, fmt.Errorf("%w: rule %q: %x", errRow, key, row)
+	return Rule{}, fmt.Errorf("%w: rule %q: %x", rows.ErrCorrupt, key, row)
 }
 
 // rulesOf decodes the retention rules that an iterator yields, and closes the iterator.
@@ -84,13 +86,13 @@ func rulesOf(it *store.Iterator) (rules []Rule, err error) {
 }
 
 func (c *State) rules() ([]Rule, error) {
-	return rulesOf(c.tx.Scan(c.tables.settings, ruleKeys, prefixEnd(string(ruleKeys)), false))
+	return rulesOf(c.tx.Scan(c.tables.Settings, ruleKeys, rows.PrefixEnd(string(ruleKeys)), false))
 }
 
 // Rules returns the retention rules, sorted by their prefixes. It includes unset rules whose deleted events are still
 // in the journal's files.
 func (v *View) Rules() ([]Rule, error) {
-	return rulesOf(v.state.Scan(v.core.tables.settings, ruleKeys, prefixEnd(string(ruleKeys)), false))
+	return rulesOf(v.state.Scan(v.tables.Settings, ruleKeys, rows.PrefixEnd(string(ruleKeys)), false))
 }
 
 // SetRuleCommit returns the commit that sets a retention rule, or unsets the rule if r.Age is 0. r.Through is ignored.
@@ -100,32 +102,32 @@ func SetRuleCommit(r Rule, waiter uint64) []byte {
 	return InternalCommit(ops.SetRule, wire.AppendBytes(body, 3, r.TypePrefix), waiter)
 }
 
-func (c *State) setRule(in internalOp) error {
+func (c *State) setRule(in codec.ClusterOp) error {
 	rules, err := c.rules()
 	if err != nil {
 		return err
 	}
-	rule := Rule{StreamPrefix: string(in.text), TypePrefix: string(in.more)}
+	rule := Rule{StreamPrefix: string(in.Text), TypePrefix: string(in.More)}
 	known := false
 	for _, r := range rules {
 		if r.StreamPrefix == rule.StreamPrefix && r.TypePrefix == rule.TypePrefix {
 			known, rule.Through = true, r.Through
 		}
 	}
-	rule.Age = time.Duration(in.value)
+	rule.Age = time.Duration(in.Value)
 	switch {
 	case rule.StreamPrefix == "" && rule.TypePrefix == "" || rule.Age < 0:
 		return event.Errorf(event.CodeInvalid, "a rule of retention needs a prefix of streams or types, and an age")
 	case rule.Age == 0 && !known:
 		return nil
 	case rule.Age == 0 && rule.Through < max(c.meta.Mark.First, 1):
-		c.delete(c.tables.settings, rule.key())
+		c.table(c.tables.Settings).Delete(rule.key())
 		return c.auditRule(rule)
 	case !known && len(rules) >= maxRules:
 		return event.Errorf(event.CodeQuotaExceeded,
 			"there are %d rules of retention, no more may be; one that was unset counts until retention has passed the events that it has ended", maxRules)
 	}
-	c.put(c.tables.settings, rule.key(), rule.row())
+	c.table(c.tables.Settings).Put(rule.key(), rule.row())
 	return c.auditRule(rule)
 }
 
@@ -158,7 +160,7 @@ func (c *State) passRules(list, losses []byte) error {
 		rule := Rule{StreamPrefix: string(r.Text()), TypePrefix: string(r.Text())}
 		rule.Age, rule.Through = time.Duration(r.Uvarint()), event.Position(r.Uvarint())
 		key := rule.key()
-		row, err := c.tx.Get(c.tables.settings, key)
+		row, err := c.tx.Get(c.tables.Settings, key)
 		if err != nil {
 			return fmt.Errorf("read rule of retention: %w", err)
 		}
@@ -178,7 +180,7 @@ func (c *State) passRules(list, losses []byte) error {
 		if is.Age == 0 || rule.Age != is.Age || rule.Through <= is.Through {
 			continue
 		}
-		c.put(c.tables.settings, key, rule.row())
+		c.table(c.tables.Settings).Put(key, rule.row())
 		c.purges.SetRule(rule.ended())
 		c.retentionChanged = true
 		steps = append(steps, rule.deletion(is.Through+1))
@@ -197,7 +199,7 @@ func (c *State) forgetRules(first event.Position) error {
 	rules, err := c.rules()
 	for _, r := range rules {
 		if r.Age == 0 && r.Through < first {
-			c.delete(c.tables.settings, r.key())
+			c.table(c.tables.Settings).Delete(r.key())
 		}
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 )
 
@@ -52,9 +53,9 @@ func (v *View) RulesWant(now int64) (event.Position, error) {
 func (m *Mux) pinOf(key []byte) (*StateMachine, Pin, error) {
 	name, rest, ok := bytes.Cut(key[min(len(key), 8):], []byte{0})
 	if !ok {
-		return nil, Pin{}, fmt.Errorf("%w: a pin's key is %x", errRow, key)
+		return nil, Pin{}, fmt.Errorf("%w: a pin's key is %x", rows.ErrCorrupt, key)
 	}
-	pin := Pin{Position: event.Position(be64(key)), Name: rest}
+	pin := Pin{Position: event.Position(rows.Uint64(key)), Name: rest}
 	if m == nil {
 		return nil, pin, nil
 	}

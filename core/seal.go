@@ -4,6 +4,9 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/core/internal/rows"
+	"github.com/edri-io/edri/core/internal/sessions"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -28,30 +31,6 @@ import (
 // Below feature level 3, seals have no editions and apply does not check them. A commit that was sealed below level 3
 // and is applied at level 3 or higher has edition 0.
 
-// Checked names something that commits are checked against: permissions or event types. Each has its own version
-// number, called an edition.
-type Checked int
-
-// Commits are checked against the callers' permissions (Rights) and against the event types (Types).
-const (
-	Rights Checked = iota
-	Types          // event types, see refusal.go
-	checkedKinds
-)
-
-// Editions has the version numbers of the permissions and of the event types, indexed by Checked.
-type Editions [checkedKinds]uint64
-
-// This method reports whether any version number is lower than the corresponding number in the other list.
-func (e *Editions) before(other *Editions) bool {
-	for i := range e {
-		if e[i] < other[i] {
-			return true
-		}
-	}
-	return false
-}
-
 // Seal is the information that the receiving node adds to a commit before replication, such as the sender. Every node
 // uses it to apply the commit.
 type Seal struct {
@@ -72,58 +51,37 @@ type Seal struct {
 // returned for this commit.
 func (s *Seal) Append(dst, b []byte, info CommitInfo) []byte {
 	dst = append(dst, b...)
-	dst = wire.AppendBytes(dst, fieldFingerprints, info.fingerprints)
-	dst = wire.AppendUint(dst, fieldWaiter, s.Waiter)
-	dst = wire.AppendBytes(dst, fieldPrincipal, s.Principal)
+	dst = wire.AppendBytes(dst, codec.FieldFingerprints, info.fingerprints)
+	dst = wire.AppendUint(dst, codec.FieldWaiter, s.Waiter)
+	dst = wire.AppendBytes(dst, codec.FieldPrincipal, s.Principal)
 	if s.Editions != (Editions{}) {
-		var b [binary.MaxVarintLen64 * checkedKinds]byte
-		dst = wire.AppendBytes(dst, fieldEditions, s.Editions.append(b[:0]))
+		var b [binary.MaxVarintLen64 * len(Editions{})]byte
+		dst = wire.AppendBytes(dst, codec.FieldEditions, s.Editions.Append(b[:0]))
 	}
-	dst = wire.AppendBool(dst, fieldUnseen, s.Unseen)
+	dst = wire.AppendBool(dst, codec.FieldUnseen, s.Unseen)
 	if len(s.Refused) > 0 {
-		dst = wire.AppendBytes(dst, fieldRefused, appendRefusals(nil, s.Refused))
+		dst = wire.AppendBytes(dst, codec.FieldRefused, codec.AppendRefusals(nil, s.Refused))
 	}
-	return wire.AppendBytes(dst, fieldGranted, s.Granted)
-}
-
-// append appends each version number to dst as a uvarint.
-func (e *Editions) append(dst []byte) []byte {
-	for _, v := range e {
-		dst = binary.AppendUvarint(dst, v)
-	}
-	return dst
-}
-
-// parseEditions decodes the version numbers that Editions.append wrote. It also accepts the shorter lists that older
-// versions write.
-func parseEditions(b []byte) (e Editions, err error) {
-	r := wire.ReadRow(b)
-	for i := 0; r.More(); i++ {
-		if i == len(e) {
-			return e, fmt.Errorf("%w: more than %d editions", wire.ErrMalformed, len(e))
-		}
-		e[i] = r.Uvarint()
-	}
-	return e, r.Done(wire.ErrMalformed, "editions")
+	return wire.AppendBytes(dst, codec.FieldGranted, s.Granted)
 }
 
 // outdated returns an error if a commit must be checked again. That is the case if the receiving node used old
 // permissions or event types, or did not know the commit's named session. The given client session is nil if the commit
 // has none.
-func (c *State) outdated(m *commit, s *session) *event.Error {
+func (c *State) outdated(m *codec.Commit, s *sessions.Session) *event.Error {
 	switch {
-	case m.own || c.meta.Feature < feature.PrincipalsInSeals:
+	case m.Own || c.meta.Feature < feature.PrincipalsInSeals:
 		return nil
-	case m.editions.before(&c.meta.Editions):
+	case m.Editions.Before(&c.meta.Editions):
 		return event.Errorf(event.CodeUnavailable, "rights or event types have changed since the commit was checked; send it again")
-	case m.unseen && s != nil && s.producer != "":
+	case m.Unseen && s != nil && s.IsProducer():
 		return event.Errorf(event.CodeUnavailable, "the node did not know the session yet; send the commit again")
 	}
 	return nil
 }
 
 // editionsKey is the key of a row in the table "meta". The row holds the version numbers of the permissions and event
-// types, as Editions.append encodes them. The row is absent until a number first rises.
+// types, as Editions.Append encodes them. The row is absent until a number first rises.
 var editionsKey = []byte("editions")
 
 // Forbid increments the version number of the permissions or of the event types, so that commits in flight are checked
@@ -131,9 +89,9 @@ var editionsKey = []byte("editions")
 func (t *Tx) Forbid(kind Checked) {
 	e := &t.core.meta.Editions
 	e[kind]++
-	row := e.append(nil)
-	t.core.hashRow(t.core.tables.meta, editionsKey, row, false)
-	t.tx.Put(t.core.tables.meta, editionsKey, row)
+	row := e.Append(nil)
+	t.core.hash.Row(t.core.tables.Meta, editionsKey, row, false)
+	t.tx.Put(t.core.tables.Meta, editionsKey, row)
 }
 
 // Edition returns the current version number of the permissions or of the event types, including the
@@ -141,12 +99,18 @@ func (t *Tx) Forbid(kind Checked) {
 func (t *Tx) Edition(kind Checked) uint64 { return t.core.meta.Editions[kind] }
 
 func (c *State) loadEditions() error {
-	row, err := c.tx.Get(c.tables.meta, editionsKey)
+	row, err := c.tx.Get(c.tables.Meta, editionsKey)
 	if err != nil {
 		return fmt.Errorf("read editions: %w", err)
 	}
-	if c.meta.Editions, err = parseEditions(row); err != nil {
-		return fmt.Errorf("%w: %w", errRow, err)
+	if c.meta.Editions, err = codec.ParseEditions(row); err != nil {
+		return fmt.Errorf("%w: %w", rows.ErrCorrupt, err)
 	}
 	return nil
+}
+
+// SealCommit appends the validated commit b to dst, with the fields that a node adds before replication. It is
+// Seal.Append with only Seal.Waiter set, so the sender is anonymous.
+func SealCommit(dst, b []byte, info CommitInfo, waiter uint64) []byte {
+	return (&Seal{Waiter: waiter}).Append(dst, b, info)
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/core/internal/archived"
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -75,10 +77,10 @@ func (c *State) set(name string, value uint64) error {
 	case value < bounds.least || value > bounds.most:
 		return event.Errorf(event.CodeInvalid, "%s is %d, must be %d to %d", name, value, bounds.least, bounds.most)
 	}
-	c.put(c.tables.settings, []byte(name), be8(value))
+	c.table(c.tables.Settings).Put([]byte(name), rows.BE8(value))
 	switch name {
 	case SettingWindow:
-		c.window.setSize(value)
+		c.recent.SetSize(value)
 	case SettingSegmentBytes:
 		c.segmentBytes = int64(value)
 	case SettingPaused:
@@ -89,7 +91,7 @@ func (c *State) set(name string, value uint64) error {
 
 // loadSetting reads a setting from the state. If the setting is not set, it returns the given default.
 func (c *State) loadSetting(name string, other uint64) (uint64, error) {
-	row, err := c.tx.Get(c.tables.settings, []byte(name))
+	row, err := c.tx.Get(c.tables.Settings, []byte(name))
 	if err != nil {
 		return 0, fmt.Errorf("read setting: %w", err)
 	}
@@ -101,15 +103,15 @@ func (c *State) loadSetting(name string, other uint64) (uint64, error) {
 
 func decodeSetting(name string, row []byte) (uint64, error) {
 	bounds := settings[name]
-	if len(row) != 8 || be64(row) < bounds.least || be64(row) > bounds.most {
-		return 0, fmt.Errorf("%w: setting %s: %x", errRow, name, row)
+	if len(row) != 8 || rows.Uint64(row) < bounds.least || rows.Uint64(row) > bounds.most {
+		return 0, fmt.Errorf("%w: setting %s: %x", rows.ErrCorrupt, name, row)
 	}
-	return be64(row), nil
+	return rows.Uint64(row), nil
 }
 
 // Setting returns a replicated setting and whether it was ever set.
 func (v *View) Setting(name string) (value uint64, set bool, err error) {
-	row, err := v.state.Get(v.core.tables.settings, []byte(name))
+	row, err := v.state.Get(v.tables.Settings, []byte(name))
 	if err != nil {
 		return 0, false, fmt.Errorf("read setting: %w", err)
 	}
@@ -118,4 +120,21 @@ func (v *View) Setting(name string) (value uint64, set bool, err error) {
 	}
 	value, err = decodeSetting(name, row)
 	return value, true, err
+}
+
+const (
+	// DefaultWindow is the default number of recent events among which duplicates are detected by their source and id.
+	DefaultWindow = 1_000_000
+	// MaxWindow is the largest number of recent events that duplicate detection can cover (SettingWindow). Each event
+	// takes 18 bytes of memory.
+	MaxWindow = 10_000_000
+)
+
+// Archive returns the replicated state of the archive.
+func (v *View) Archive() (Archive, error) {
+	keep, _, err := v.Setting(SettingArchiveKeep)
+	if err != nil {
+		return Archive{}, err
+	}
+	return archived.Read(&v.archiveReader, time.Duration(keep))
 }

@@ -2,18 +2,22 @@ package core
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 
-	"github.com/cespare/xxhash/v2"
-
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/core/internal/dedup"
+	"github.com/edri-io/edri/core/internal/heads"
+	"github.com/edri-io/edri/core/internal/members"
+	"github.com/edri-io/edri/core/internal/rows"
+	"github.com/edri-io/edri/core/internal/sessions"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/log"
@@ -29,31 +33,12 @@ const (
 // DefaultSegmentBytes is the default size at which a file (segment) of the journal is full.
 const DefaultSegmentBytes = 256 << 20
 
-// decodeAhead is how many commits of a Raft entry are decoded before the first is executed. This lets window.prefetch
+// decodeAhead is how many commits of a Raft entry are decoded before the first is executed. This lets dedup.Index
 // load their data into the CPU cache together.
 const decodeAhead = 32
 
 // maxBatchRecords is the largest capacity at which the slice of records is kept for reuse.
 const maxBatchRecords = 4096
-
-const (
-	tableMeta         = "meta"
-	tableStreams      = "streams"
-	tableSessions     = "sessions"
-	tableProducers    = "producers"
-	tableFingerprints = "fingerprints"
-	tableMembers      = "members"
-	tableSettings     = "settings"
-	tableChanges      = "changes"
-	tablePurges       = "purges"
-	tablePins         = "pins"
-)
-
-var coreTables = []string{
-	tableMeta, tableStreams, tableSessions, tableProducers,
-	tableFingerprints, tableMembers, tableSettings, tableChanges,
-	tablePurges, tablePins,
-}
 
 // Config configures a State. The zero value is usable.
 type Config struct {
@@ -91,14 +76,15 @@ type State struct {
 	segmentBytes int64
 	featureLevel uint32 // highest feature level that this binary supports
 	hashInterval uint64
-	tables       tables
+	tables       rows.Tables
 
 	// Applying an entry changes the rows in tx and the following fields.
 	tx               *store.Tx
-	meta             Meta // its field Floor may be stale until writeRows copies window.floor
-	window           window
-	sessions         sessions
-	heads            heads
+	meta             Meta // its field Floor is updated at the end of each Raft entry
+	recent           *dedup.Index
+	sessions         *sessions.Table
+	members          members.Tables
+	heads            heads.Cache
 	purges           log.Purges
 	retentionChanged bool         // retention or a purge took effect since the last Publish
 	batch            []log.Record // records appended since the last Publish
@@ -109,26 +95,23 @@ type State struct {
 	paused           atomic.Bool  // the cluster was restored, and is not resumed yet
 
 	// These fields describe the Raft entry that is being applied.
-	now          int64
-	principal    string         // sender of the current commit
-	together     []op           // the commit's operations, if it is all-or-nothing; see Tx.Beside
-	cause        event.Position // the event whose delivery the commit ends; see Tx.Settles
-	first        event.Position // position of the commit's first event, see guard.go
-	refusals     []Refusal      // invalid events of the current operation
-	entryEpoch   event.Epoch
-	entryFirst   event.Position
-	fingerprints []byte
-	cachedRow    fingerprintRow
-	digest       xxhash.Digest
-	results      []byte // buffer that backs each Outcome.Result
-	commits      [decodeAhead]commit
-	reactors     []reactor
+	now        int64
+	principal  string         // sender of the current commit
+	together   []codec.Op     // the commit's operations, if it is all-or-nothing; see Tx.Beside
+	cause      event.Position // the event whose delivery the commit ends; see Tx.Settles
+	first      event.Position // position of the commit's first event, see guard.go
+	refusals   codec.Refusals // invalid events of the current operation
+	entryEpoch event.Epoch
+	hash       rows.Hash
+	encoder    codec.Encoder
+	results    []byte // buffer that backs each Outcome.Result
+	commits    [decodeAhead]codec.Commit
+	reactors   []reactor
 
 	// These fields describe the current commit. Their memory is reused for the next commit.
-	staged    staged
 	overlay   *store.Tx // the commit's transaction; nil until a state machine needs it
 	operation Tx
-	opResults []opResult
+	opResults []codec.OpResult
 	origin    string // where the next event was copied from; see Tx.Arrives
 	copies    copies
 	scratch   []byte
@@ -142,13 +125,6 @@ type State struct {
 	erased atomic.Uint64 // position of the last erasure that this node has finished
 
 	checkpoints atomic.Pointer[[]Checkpoint] // recent state hashes, oldest first; copy-on-write
-}
-
-type tables struct {
-	meta, streams, sessions, producers, fingerprints, members, settings, changes store.Table
-	purges, pins                                                                 store.Table
-
-	machines map[string]store.Table
 }
 
 // Open is Prepare and then Recover.
@@ -181,33 +157,26 @@ func Prepare(dir string, cfg Config) (*State, error) {
 			return nil, err
 		}
 	}
-	names := append([]string(nil), coreTables...)
-	if cfg.Machines != nil {
-		for _, machine := range cfg.Machines.machines {
-			names = append(names, machine.Name)
-		}
-	}
+	names := append(slices.Clone(rows.CoreTables), cfg.Machines.names()...)
 	db, err := store.Open(filepath.Join(dir, StateFile), store.Config{
 		InMemory: cfg.InMemory, Seam: cfg.Seam, InitialMmap: cfg.InitialMmap, Logger: cfg.Logger,
-		Tables: names, AppendOrdered: []string{tableFingerprints, tableSessions},
+		Tables: names, AppendOrdered: []string{rows.TableFingerprints, rows.TableSessions},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open state: %w", err)
 	}
 	c := &State{db: db, mux: cfg.Machines, segmentBytes: cfg.SegmentBytes,
 		featureLevel: cfg.FeatureLevel, hashInterval: cfg.HashInterval, reactors: reactorsOf(cfg.Machines)}
-	c.window.inHeap, c.window.read = cfg.InMemory, c.fingerprintAt
-	c.tables = tablesOf(db, cfg.Machines)
+	c.tables = rows.TablesOf(db, cfg.Machines.names())
 	c.tx = db.Begin()
-	if err := c.load(); err != nil {
-		c.window.close()
+	if err := c.load(cfg.InMemory); err != nil {
 		return nil, errors.Join(fmt.Errorf("load state: %w", err), db.Close())
 	}
 	c.journal, err = log.Prepare(filepath.Join(dir, JournalDir), c.meta.Mark, log.Config{
 		SegmentBytes: c.segmentBytes, MaxOpen: cfg.MaxOpen, InMemory: cfg.InMemory, Seam: cfg.Seam, Logger: cfg.Logger,
 	})
 	if err != nil {
-		c.window.close()
+		c.recent.Close()
 		return nil, errors.Join(fmt.Errorf("open journal: %w", err), db.Close())
 	}
 	return c, nil
@@ -242,33 +211,6 @@ func checkOrphans(dir string) error {
 	return nil
 }
 
-func tablesOf(db *store.DB, mux *Mux) tables {
-	t := tables{
-		meta: db.Table(tableMeta), streams: db.Table(tableStreams),
-		sessions: db.Table(tableSessions), producers: db.Table(tableProducers),
-		fingerprints: db.Table(tableFingerprints), members: db.Table(tableMembers),
-		settings: db.Table(tableSettings), changes: db.Table(tableChanges),
-		purges: db.Table(tablePurges), pins: db.Table(tablePins),
-		machines: map[string]store.Table{},
-	}
-	if mux != nil {
-		for _, machine := range mux.machines {
-			t.machines[machine.Name] = db.Table(machine.Name)
-		}
-	}
-	return t
-}
-
-// This method returns the table of a state machine. It panics for an unknown machine, because rows in the wrong table
-// would look like corruption.
-func (t *tables) of(machine string) store.Table {
-	table, ok := t.machines[machine]
-	if !ok {
-		panic("core: there is no state machine " + machine)
-	}
-	return table
-}
-
 // Publish atomically makes the newly applied changes visible to readers. Call it after each batch of Raft entries.
 func (c *State) Publish() {
 	if c.err != nil || !c.changed {
@@ -298,22 +240,14 @@ func (c *State) Publish() {
 
 // writeRows writes the changed streams, sessions and metadata to their tables. Apply changes them only in memory.
 func (c *State) writeRows() {
-	c.scratch = c.heads.write(c.tx, c.tables.streams, c.scratch)
-	for _, s := range c.sessions.dirty {
-		s.dirty = false
-		if s.closed {
-			c.tx.Delete(c.tables.sessions, be8(s.id))
-		} else {
-			c.scratch = s.appendRow(c.scratch[:0])
-			c.tx.Put(c.tables.sessions, be8(s.id), c.scratch)
-		}
-	}
-	clear(c.sessions.dirty)
-	c.sessions.dirty = c.sessions.dirty[:0]
-	c.meta.Floor = c.window.floor
-	c.scratch = c.meta.append(c.scratch[:0])
-	c.tx.Put(c.tables.meta, metaKey, c.scratch)
+	c.heads.Write()
+	c.sessions.Write()
+	c.scratch = rows.AppendMeta(c.scratch[:0], &c.meta)
+	c.tx.Put(c.tables.Meta, rows.MetaKey, c.scratch)
 }
+
+// table returns one of this package's tables, outside the transaction of the current commit.
+func (c *State) table(id store.Table) rows.Table { return rows.NewTable(c.tx, &c.hash, id) }
 
 // RowCounts returns how many rows were read and written since Open. Reads of views do not count. Call it on the
 // goroutine that calls Apply.
@@ -323,8 +257,6 @@ func (c *State) RowCounts() (read, written uint64) { return c.tx.RowCounts() }
 // restart, the node applies them again from the Raft log.
 func (c *State) Close() error {
 	c.err = errors.New("the state is closed")
-	c.window.close()
+	c.recent.Close()
 	return errors.Join(c.journal.Close(), c.db.Close())
 }
-
-func be64(b []byte) uint64 { return binary.BigEndian.Uint64(b) }

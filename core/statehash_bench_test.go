@@ -24,8 +24,8 @@ func BenchmarkStateHash(b *testing.B) {
 			b.ResetTimer()
 			for done := 0; done < b.N; done += events {
 				index++
-				c.beginHash()
-				c.endHash(index, 1)
+				c.hash.Begin(&c.meta)
+				c.meta.Hash = c.hash.End(index, 1, &c.meta, c.results, c.recent.OfEntry())
 			}
 		})
 	}

@@ -3,6 +3,8 @@ package core
 import (
 	"unsafe"
 
+	"github.com/edri-io/edri/core/internal/codec"
+	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/store"
 )
@@ -42,8 +44,8 @@ func (t *Tx) Settles(p event.Position) { t.core.cause = p }
 // is none, or if the commit sets the flag `each`, which makes its operations independent.
 func (t *Tx) Beside(number uint32) []byte {
 	for _, o := range t.core.together {
-		if o.number == number {
-			return o.body
+		if o.Number == number {
+			return o.Body
 		}
 	}
 	return nil
@@ -58,20 +60,20 @@ func (t *Tx) Begin() event.Position { return t.core.meta.Mark.Last + 1 }
 
 // Incarnation issues the next number of a cluster-wide counter, for use as a unique id. No session, subscription,
 // schedule or run has had that number before.
-func (t *Tx) Incarnation() uint64 { return t.core.nextIncarnation() }
+func (t *Tx) Incarnation() uint64 { return rows.NextIncarnation(&t.core.meta) }
 
 // Get returns the value of a key, nil if it is absent. The returned slice is valid until the next change.
 func (t *Tx) Get(key []byte) ([]byte, error) { return t.tx.Get(t.table, key) }
 
 // Put sets the value of a key.
 func (t *Tx) Put(key, value []byte) {
-	t.core.hashRow(t.table, key, value, false)
+	t.core.hash.Row(t.table, key, value, false)
 	t.tx.Put(t.table, key, value)
 }
 
 // Delete removes a key.
 func (t *Tx) Delete(key []byte) {
-	t.core.hashRow(t.table, key, nil, true)
+	t.core.hash.Row(t.table, key, nil, true)
 	t.tx.Delete(t.table, key)
 }
 
@@ -83,7 +85,7 @@ func (t *Tx) Scan(lo, hi []byte, reverse bool) *store.Iterator {
 // In returns the same transaction, but with access to the table of the named state machine. Use it to call that
 // machine's methods. It panics if there is no such machine.
 func (t *Tx) In(machine string) *Tx {
-	return &Tx{core: t.core, tx: t.tx, machine: machine, table: t.core.tables.of(machine), granted: t.granted}
+	return &Tx{core: t.core, tx: t.tx, machine: machine, table: t.core.tables.Of(machine), granted: t.granted}
 }
 
 // Attempt calls f, which must use only the transaction that it is given. If f returns an error, Attempt rolls back all
@@ -114,14 +116,14 @@ func (t *Tx) Append(stream string, expected event.Expected, encoded []byte) (eve
 	if err != nil {
 		return 0, 0, event.AsError(err)
 	}
-	a := appendOp{stream: unsafe.Slice(unsafe.StringData(stream), len(stream)), expected: expected, event: encoded} // only reads the name
+	a := codec.Append{Stream: unsafe.Slice(unsafe.StringData(stream), len(stream)), Expected: expected, Event: encoded} // only reads the name
 	if stream == "" {
-		a.stream = h.DefaultStream()
+		a.Stream = h.DefaultStream()
 	}
-	if err := checkStream(a.stream, longest); err != nil {
+	if err := checkStream(a.Stream, longest); err != nil {
 		return 0, 0, err
 	}
 	f := h.Fingerprint()
 	r, err := t.core.append(t.tx, &a, &f)
-	return r.position, r.revision, err
+	return r.Position, r.Revision, err
 }
