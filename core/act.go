@@ -85,10 +85,10 @@ func (t *Tx) Actor() string {
 // as its author, instead of the sender of the current commit. Below the feature level feature.NamedActs, the event
 // records the sender.
 func (t *Tx) AppendAs(actor, stream string, encoded []byte) (event.Position, event.Revision, error) {
-	sender := t.core.principal
-	defer func() { t.core.principal = sender }()
+	sender := t.applier.principal
+	defer func() { t.applier.principal = sender }()
 	if t.Feature() >= feature.NamedActs {
-		t.core.principal = actor
+		t.applier.principal = actor
 	}
 	return t.Append(stream, event.ExpectAny, encoded)
 }

@@ -13,12 +13,12 @@ import (
 )
 
 // lastPosition returns the position of the last event, including the events of the current commit.
-func (c *State) lastPosition() event.Position {
+func (c *applier) lastPosition() event.Position {
 	return c.meta.Mark.Last + event.Position(c.recent.Staged())
 }
 
 // applyAppend appends an event, unless it is a duplicate or its stream is not at the expected revision.
-func (c *State) applyAppend(body []byte, f *event.Fingerprint) (codec.OpResult, error) {
+func (c *applier) applyAppend(body []byte, f *event.Fingerprint) (codec.OpResult, error) {
 	a, err := codec.DecodeAppend(body)
 	if err != nil {
 		return codec.OpResult{}, fmt.Errorf("%w: append: %w", ErrUndecodable, err)
@@ -31,7 +31,7 @@ func (c *State) applyAppend(body []byte, f *event.Fingerprint) (codec.OpResult, 
 
 // append appends an event. A state machine's operation passes the transaction that holds its changes (layer). For a
 // client's plain append, that transaction is nil.
-func (c *State) append(layer *store.Tx, a *codec.Append, f *event.Fingerprint) (codec.OpResult, error) {
+func (c *applier) append(layer *store.Tx, a *codec.Append, f *event.Fingerprint) (codec.OpResult, error) {
 	from := c.origin
 	c.origin = ""
 	name := a.Stream
@@ -111,7 +111,7 @@ func duplicateError(encoded []byte, stream string, first event.Position) error {
 }
 
 // expectRevision returns a conflict error unless the stream is at the expected revision.
-func (c *State) expectRevision(stream *heads.Head, expected event.Expected) error {
+func (c *applier) expectRevision(stream *heads.Head, expected event.Expected) error {
 	if expected.Allows(stream.Revision) || expected == 0 && c.isFullyPurged(stream) {
 		return nil
 	}
@@ -120,12 +120,12 @@ func (c *State) expectRevision(stream *heads.Head, expected event.Expected) erro
 
 // isFullyPurged reports whether all events of a stream were purged. An append may then expect that the stream does not
 // exist. The stream's revisions still continue from the last revision.
-func (c *State) isFullyPurged(stream *heads.Head) bool {
+func (c *applier) isFullyPurged(stream *heads.Head) bool {
 	return c.meta.Feature >= feature.ReusePurgedStreams && max(stream.Purged, c.purges.Through(stream.Name)) >= stream.Position
 }
 
 // merge makes the changes of the commit final.
-func (c *State) merge() {
+func (c *applier) merge() {
 	for i := len(c.batch) - c.recent.Staged(); i < len(c.batch); i++ {
 		c.meta.Mark.Add(&c.batch[i], c.segmentBytes)
 	}
@@ -146,13 +146,13 @@ type savepoint struct {
 	editions      Editions
 }
 
-func (c *State) savepoint() savepoint {
+func (c *applier) savepoint() savepoint {
 	return savepoint{staged: c.recent.Staged(), heads: c.heads.Savepoint(), notes: len(c.notes), first: c.first, incarnation: c.meta.Incarnation, editions: c.meta.Editions}
 }
 
 // rollback undoes the changes since the savepoint s. It drops the appended events and the queued change notifications.
 // It also restores the counter of unique ids, and the version numbers of permissions and event types.
-func (c *State) rollback(s savepoint) {
+func (c *applier) rollback(s savepoint) {
 	kept := len(c.batch) - c.recent.Staged() + s.staged
 	clear(c.batch[kept:])
 	c.batch = c.batch[:kept]
@@ -165,7 +165,7 @@ func (c *State) rollback(s savepoint) {
 }
 
 // discard undoes all changes of the commit.
-func (c *State) discard(began savepoint) {
+func (c *applier) discard(began savepoint) {
 	c.rollback(began)
 	c.recent.Discard()
 	if c.overlay != nil {

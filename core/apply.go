@@ -20,35 +20,39 @@ import (
 // error. The State then refuses all further entries. The entries since the last call of Publish are lost, and must be
 // applied again from the log.
 func (c *State) Apply(index, term uint64, entry []byte) ([]Outcome, error) {
-	if c.err != nil || index <= c.meta.Index {
+	if c.err != nil || index <= c.applier.meta.Index {
 		return nil, c.err
 	}
-	outcomes, err := c.guardedEntry(entry)
+	outcomes, err := c.applier.guardedEntry(entry)
 	if err != nil {
 		c.err = fmt.Errorf("apply entry %d: %w", index, err)
 		return nil, c.err
 	}
-	c.advance(index, term)
+	c.applier.advance(index, term)
 	return outcomes, nil
 }
 
 // ApplyConfiguration applies a Raft entry that changes the cluster's membership. It stores the configuration in Raft's
 // encoding, and records the given index and term as applied.
 func (c *State) ApplyConfiguration(index, term uint64, configuration []byte) error {
-	if c.err != nil || index <= c.meta.Index {
+	if c.err != nil || index <= c.applier.meta.Index {
 		return c.err
 	}
+	c.applier.applyConfiguration(index, configuration)
+	c.applier.advance(index, term)
+	return nil
+}
+
+func (c *applier) applyConfiguration(index uint64, configuration []byte) {
 	c.hash.Begin(&c.meta)
 	c.results = nil // drop the values of the previous entry
 	c.recent.BeginEntry(c.meta.Mark.Last + 1)
 	c.hash.Row(c.tables.Meta, rows.ConfigurationKey, configuration, false)
 	c.tx.Put(c.tables.Meta, rows.ConfigurationKey, append(rows.BE8(index), configuration...))
-	c.advance(index, term)
-	return nil
 }
 
 // advance finishes the hash of a Raft entry's effects, and records the entry as applied.
-func (c *State) advance(index, term uint64) {
+func (c *applier) advance(index, term uint64) {
 	m := &c.meta
 	m.Floor = c.recent.Floor()
 	m.Hash = c.hash.End(index, term, m, c.results, c.recent.OfEntry())
@@ -65,7 +69,7 @@ func (c *State) advance(index, term uint64) {
 // success to the caller if the applying goroutine panicked.
 var ErrPanic = errors.New("apply panicked")
 
-func (c *State) guardedEntry(b []byte) (outcomes []Outcome, err error) {
+func (c *applier) guardedEntry(b []byte) (outcomes []Outcome, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("%w: %v\n%s", ErrPanic, r, debug.Stack())
@@ -74,7 +78,7 @@ func (c *State) guardedEntry(b []byte) (outcomes []Outcome, err error) {
 	return c.applyEntry(b)
 }
 
-func (c *State) applyEntry(b []byte) ([]Outcome, error) {
+func (c *applier) applyEntry(b []byte) ([]Outcome, error) {
 	e, err := DecodeEntry(b)
 	if err != nil {
 		return nil, err
@@ -123,7 +127,7 @@ func decodeSome(dst []codec.Commit, e *Entry) error {
 
 // applyCommit executes a commit if its epoch and its client session are valid. It also refuses a commit that was
 // checked against outdated permissions or event types.
-func (c *State) applyCommit(m *codec.Commit) (Outcome, error) {
+func (c *applier) applyCommit(m *codec.Commit) (Outcome, error) {
 	if err := c.checkEpoch(m); err != nil {
 		return c.refuse(m, err), nil
 	}
@@ -162,7 +166,7 @@ func (c *State) applyCommit(m *codec.Commit) (Outcome, error) {
 
 // checkEpoch refuses commits of another epoch. A new leader's first command is exempt, because that command gives a new
 // cluster its epoch.
-func (c *State) checkEpoch(m *codec.Commit) *event.Error {
+func (c *applier) checkEpoch(m *codec.Commit) *event.Error {
 	if len(m.Ops) == 1 && m.Ops[0].Number == ops.Lead {
 		return nil
 	}
@@ -178,7 +182,7 @@ func (c *State) checkEpoch(m *codec.Commit) *event.Error {
 // checkUnsearched refuses a commit whose duplicates could go unnoticed. The commit's sender has searched for duplicates
 // only below the position m.unsearched. So the cluster's own duplicate detection, which covers only recent events, must
 // reach back to that position.
-func (c *State) checkUnsearched(m *codec.Commit) *event.Error {
+func (c *applier) checkUnsearched(m *codec.Commit) *event.Error {
 	if m.Unsearched == 0 || c.recent.Floor() <= m.Unsearched {
 		return nil
 	}
@@ -188,7 +192,7 @@ func (c *State) checkUnsearched(m *codec.Commit) *event.Error {
 }
 
 // refuse makes the outcome of a commit that was not executed.
-func (c *State) refuse(m *codec.Commit, err *event.Error) Outcome {
+func (c *applier) refuse(m *codec.Commit, err *event.Error) Outcome {
 	start := len(c.results)
 	c.results = c.encoder.AppendResult(c.results, m.Session, m.Sequence, c.meta.Mark.Last, nil, err)
 	return Outcome{Waiter: m.Waiter, Session: m.Session, Sequence: m.Sequence, Result: c.resultSince(start)}
@@ -196,7 +200,7 @@ func (c *State) refuse(m *codec.Commit, err *event.Error) Outcome {
 
 // refuseOutdated refuses a commit that was checked against outdated information, such as old permissions. The outcome
 // says that the commit must be checked again.
-func (c *State) refuseOutdated(m *codec.Commit, err *event.Error) Outcome {
+func (c *applier) refuseOutdated(m *codec.Commit, err *event.Error) Outcome {
 	o := c.refuse(m, err)
 	o.Outdated = true
 	return o
@@ -204,12 +208,12 @@ func (c *State) refuseOutdated(m *codec.Commit, err *event.Error) Outcome {
 
 // resultSince returns the bytes of c.results from the given offset on. All outcomes of a Raft entry share that buffer.
 // This is safe, because its bytes are never overwritten.
-func (c *State) resultSince(start int) []byte {
+func (c *applier) resultSince(start int) []byte {
 	return c.results[start:len(c.results):len(c.results)]
 }
 
 // execute runs the operations of a commit that has passed the checks of applyCommit, and returns its result.
-func (c *State) execute(m *codec.Commit, s *sessions.Session) ([]byte, error) {
+func (c *applier) execute(m *codec.Commit, s *sessions.Session) ([]byte, error) {
 	c.opResults = c.opResults[:0]
 	c.principal, c.cause, c.first = string(m.Principal), 0, 0
 	c.copies.origins = nil
@@ -268,7 +272,7 @@ func (c *State) execute(m *codec.Commit, s *sessions.Session) ([]byte, error) {
 }
 
 // applyOp executes any operation other than an append.
-func (c *State) applyOp(m *codec.Commit, o codec.Op, s *sessions.Session) (codec.OpResult, error) {
+func (c *applier) applyOp(m *codec.Commit, o codec.Op, s *sessions.Session) (codec.OpResult, error) {
 	switch {
 	case ops.OfCluster(o.Number):
 		return codec.OpResult{}, c.applyInternal(o)
@@ -291,7 +295,7 @@ func (c *State) applyOp(m *codec.Commit, o codec.Op, s *sessions.Session) (codec
 //
 // If it is the commit's only operation (alone), it writes directly to the commit's transaction, which is discarded
 // after a failure.
-func (c *State) applyMachine(o codec.Op, granted *Granted, alone bool) (codec.OpResult, error) {
+func (c *applier) applyMachine(o codec.Op, granted *Granted, alone bool) (codec.OpResult, error) {
 	e, ok := c.mux.find(o.Number)
 	if !ok {
 		return codec.OpResult{}, fmt.Errorf("%w: unknown operation %d", ErrUndecodable, o.Number)
@@ -302,7 +306,7 @@ func (c *State) applyMachine(o codec.Op, granted *Granted, alone bool) (codec.Op
 	began := c.savepoint()
 	name := e.machine.Name
 	tx := &c.operation
-	*tx = Tx{core: c, tx: c.overlay, machine: name, table: c.tables.Machines[name], granted: granted}
+	*tx = Tx{applier: c, tx: c.overlay, machine: name, table: c.tables.Machines[name], granted: granted}
 	if alone {
 		raw, err := e.applyBody(tx, o.Body)
 		if err = c.remainingRefusal(err); err != nil {
@@ -321,7 +325,7 @@ func (c *State) applyMachine(o codec.Op, granted *Granted, alone bool) (codec.Op
 	return codec.OpResult{Kind: codec.ResultRaw, Raw: raw}, nil
 }
 
-func (c *State) deleteProducer(body []byte) error {
+func (c *applier) deleteProducer(body []byte) error {
 	name, err := codec.DecodeProducer(body)
 	if err != nil {
 		return fmt.Errorf("%w: delete_producer: %w", ErrUndecodable, err)
@@ -329,5 +333,5 @@ func (c *State) deleteProducer(body []byte) error {
 	if err := c.sessions.DeleteProducer(name); err != nil {
 		return err
 	}
-	return (&Tx{core: c}).AuditAct(Act{Done: "deleted", Kind: "producer", Name: string(name)})
+	return (&Tx{applier: c}).AuditAct(Act{Done: "deleted", Kind: "producer", Name: string(name)})
 }

@@ -51,14 +51,14 @@ func (t *Tx) Audit(typ string, data []byte) error {
 
 // Tell appends an event with JSON data to one of edri's own streams.
 func (t *Tx) Tell(stream, typ string, data []byte) error {
-	_, _, err := t.Append(stream, event.ExpectAny, t.core.ownEvent(stream, typ, data))
+	_, _, err := t.Append(stream, event.ExpectAny, t.applier.ownEvent(stream, typ, data))
 	return err
 }
 
 // ownEvent encodes an event of edri itself, which must be the next event that the commit appends. The id
 // consists of the event's position and its stamp. Clients cannot predict the stamp, so they cannot take the
 // id for an event of their own.
-func (c *State) ownEvent(stream, typ string, data []byte) []byte {
+func (c *applier) ownEvent(stream, typ string, data []byte) []byte {
 	return event.AppendEvent(nil, &event.Event{
 		ID:     (c.lastPosition() + 1).String() + "-" + strconv.FormatInt(c.meta.Stamp, 36),
 		Source: "/" + stream, Type: typ, DataContentType: "application/json", Data: data,

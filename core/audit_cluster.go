@@ -24,23 +24,23 @@ const (
 
 // auditOwn appends an audit event, unless the change was requested anonymously. So a cluster without authentication
 // writes no such events, and programs that read its journal see no extra events.
-func (c *State) auditOwn(typ string, data *jsonwrite.Object) error {
+func (c *applier) auditOwn(typ string, data *jsonwrite.Object) error {
 	if c.principal == "" {
 		return nil
 	}
-	return (&Tx{core: c}).Audit(typ, data.Done())
+	return (&Tx{applier: c}).Audit(typ, data.Done())
 }
 
 // auditChange records the start or the end of a membership change. Both audit events name the principal that requested
 // the change. If the change was abandoned, the given reason says why.
-func (c *State) auditChange(typ string, change Change, reason []byte) error {
+func (c *applier) auditChange(typ string, change Change, reason []byte) error {
 	c.principal = change.By
 	var data jsonwrite.Object
 	return c.auditOwn(typ, data.Number("change", change.Number).
 		String("joins", change.New).String("leaves", change.Old).Text("failed", reason))
 }
 
-func (c *State) auditExpectation(name, old []byte) error {
+func (c *applier) auditExpectation(name, old []byte) error {
 	typ := typeReplacementExpected
 	if len(old) == 0 {
 		typ = typeReplacementDropped
@@ -50,13 +50,13 @@ func (c *State) auditExpectation(name, old []byte) error {
 }
 
 // auditRule records that a retention rule was set. An age of 0 means that the rule was unset.
-func (c *State) auditRule(r Rule) error {
+func (c *applier) auditRule(r Rule) error {
 	var data jsonwrite.Object
 	return c.auditOwn(typeRetentionSet, data.String("streamPrefix", r.StreamPrefix).String("typePrefix", r.TypePrefix).
 		String("age", seconds(uint64(r.Age))))
 }
 
-func (c *State) auditSetting(name string, value uint64) error {
+func (c *applier) auditSetting(name string, value uint64) error {
 	var data jsonwrite.Object
 	switch name {
 	case SettingRetentionAge:
@@ -75,7 +75,7 @@ func (c *State) auditSetting(name string, value uint64) error {
 	return nil
 }
 
-func (c *State) auditPurge(stream string, before event.Revision) error {
+func (c *applier) auditPurge(stream string, before event.Revision) error {
 	var data jsonwrite.Object
 	return c.auditOwn(typeStreamPurged, data.String("stream", stream).Number("before", uint64(before)))
 }

@@ -119,7 +119,7 @@ func benchmarkApply(b *testing.B, sessions, window int) {
 		b.StartTimer()
 	}
 	b.StopTimer()
-	if got := c.meta.Mark.Last; int(got) < b.N {
+	if got := c.applier.meta.Mark.Last; int(got) < b.N {
 		b.Fatalf("%d events for %d commits", got, b.N)
 	}
 }
@@ -175,7 +175,7 @@ func BenchmarkOpenCore(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		if uint64(c.meta.Mark.Last)+1-c.recent.Floor() < DefaultWindow/64*64 {
+		if uint64(c.applier.meta.Mark.Last)+1-c.applier.recent.Floor() < DefaultWindow/64*64 {
 			b.Fatal("the window is not full")
 		}
 		if err := c.Close(); err != nil {

@@ -37,7 +37,7 @@ func validateStreamCheck(o codec.Append) error {
 }
 
 func applyStreamCheck(tx *Tx, o codec.Append) ([]byte, error) {
-	c := tx.core
+	c := tx.applier
 	stream, err := c.heads.Get(o.Stream)
 	if err != nil {
 		return nil, err

@@ -19,4 +19,4 @@ func AddCheckpoint(kept []Checkpoint, newest Checkpoint) []Checkpoint {
 
 // Checkpoints returns the recently saved hashes of the state, oldest first, for comparison with other nodes. Any
 // goroutine may call it.
-func (c *State) Checkpoints() []Checkpoint { return *c.checkpoints.Load() }
+func (c *State) Checkpoints() []Checkpoint { return *c.applier.checkpoints.Load() }

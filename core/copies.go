@@ -22,8 +22,8 @@ func (v *View) Lineage() (origin.Lineage, error) {
 
 // Lineage returns the cluster's id and its epochs.
 func (t *Tx) Lineage() (origin.Lineage, error) {
-	row, err := t.tx.Get(t.core.tables.Meta, lineageKey)
-	return lineageOf(row, t.core.meta.Epoch, err)
+	row, err := t.tx.Get(t.applier.tables.Meta, lineageKey)
+	return lineageOf(row, t.applier.meta.Epoch, err)
 }
 
 func lineageOf(row []byte, epoch event.Epoch, err error) (origin.Lineage, error) {
@@ -43,8 +43,8 @@ func lineageOf(row []byte, epoch event.Epoch, err error) (origin.Lineage, error)
 }
 
 // branch adds a new epoch to the stored list of the cluster's epochs. The epoch begins after the journal's last event.
-func (c *State) branch(epoch event.Epoch) error {
-	l, err := (&Tx{core: c, tx: c.tx}).Lineage()
+func (c *applier) branch(epoch event.Epoch) error {
+	l, err := (&Tx{applier: c, tx: c.tx}).Lineage()
 	if err == nil {
 		c.table(c.tables.Meta).Put(lineageKey, append(l, origin.Branch{Epoch: epoch, After: c.meta.Mark.Last}).Append(nil))
 	}
@@ -53,7 +53,7 @@ func (c *State) branch(epoch event.Epoch) error {
 
 // Arrives marks the next event that this operation appends as a copy from another cluster. The origin says where the
 // event came from; see log.Record.
-func (t *Tx) Arrives(origin string) { t.core.origin = origin }
+func (t *Tx) Arrives(origin string) { t.applier.origin = origin }
 
 // copies holds the information for a commit whose events are copied from another cluster. It is unused in
 // other commits.
@@ -67,12 +67,12 @@ type copies struct {
 // order, which says where its event came from. An append with an empty origin is skipped as a duplicate. If an append
 // would fail with id_conflict, the conflict callback is called instead.
 func (t *Tx) Copies(origins []string, conflict func(tx *Tx, origin string, encoded []byte, why *event.Error) error) {
-	t.core.copies = copies{origins, t.machine, conflict}
+	t.applier.copies = copies{origins, t.machine, conflict}
 }
 
 // appendCopy appends an event that was copied from another cluster. The next element of c.copies.origins says where the
 // event came from.
-func (c *State) appendCopy(layer *store.Tx, a *codec.Append, f *event.Fingerprint) (codec.OpResult, error) {
+func (c *applier) appendCopy(layer *store.Tx, a *codec.Append, f *event.Fingerprint) (codec.OpResult, error) {
 	from := c.copies.origins[0]
 	c.origin, c.copies.origins = from, c.copies.origins[1:]
 	if from == "" {
@@ -90,6 +90,6 @@ func (c *State) appendCopy(layer *store.Tx, a *codec.Append, f *event.Fingerprin
 	if !errors.As(err, &why) || why.Code != event.CodeIDConflict {
 		return r, err
 	}
-	tx := Tx{core: c, tx: layer, machine: c.copies.machine, table: c.tables.Of(c.copies.machine)}
+	tx := Tx{applier: c, tx: layer, machine: c.copies.machine, table: c.tables.Of(c.copies.machine)}
 	return codec.OpResult{Kind: codec.ResultAppended, Position: why.Position, Duplicate: true}, c.copies.conflict(&tx, from, a.Event, why)
 }

@@ -19,7 +19,7 @@ import (
 // fingerprintOfCopy returns the hashes that detect duplicates of an event copied from another cluster. If the event's
 // id was made from a counter, the identity hash may change to include the cluster that the event came from. Any
 // validation error recorded for the event (c.refusals) then gets the new identity too.
-func (c *State) fingerprintOfCopy(a *codec.Append, sealed *event.Fingerprint, from string) (event.Fingerprint, error) {
+func (c *applier) fingerprintOfCopy(a *codec.Append, sealed *event.Fingerprint, from string) (event.Fingerprint, error) {
 	f := *sealed
 	if c.meta.Feature < feature.CountedCopies {
 		return f, nil
@@ -46,7 +46,7 @@ func (c *State) fingerprintOfCopy(a *codec.Append, sealed *event.Fingerprint, fr
 // storedBeforeIDs reports whether an equal recent event was stored below the feature level feature.DeliveryIDs. At
 // those levels, an event's hashes did not include the cluster that it came from. The check is needed because a new link
 // or a second route may deliver that event again.
-func (c *State) storedBeforeIDs(f event.Fingerprint) (bool, error) {
+func (c *applier) storedBeforeIDs(f event.Fingerprint) (bool, error) {
 	first, found, err := c.recent.Find(codec.IDOf(&f))
 	if err != nil || found != f {
 		return false, err

@@ -54,21 +54,21 @@ func sealed(t *testing.T, id string) []byte {
 func TestOpeningRefusesRowsThatMakeNoSense(t *testing.T) {
 	t.Parallel()
 	for name, harm := range map[string]func(c *State){
-		"meta": func(c *State) { c.tx.Put(c.tables.Meta, rows.MetaKey, []byte{1, 2}) },
+		"meta": func(c *State) { c.applier.tx.Put(c.applier.tables.Meta, rows.MetaKey, []byte{1, 2}) },
 		"meta's version": func(c *State) {
-			c.tx.Put(c.tables.Meta, rows.MetaKey, append([]byte{9}, rows.AppendMeta(nil, &c.meta)[1:]...))
+			c.applier.tx.Put(c.applier.tables.Meta, rows.MetaKey, append([]byte{9}, rows.AppendMeta(nil, &c.applier.meta)[1:]...))
 		},
 		"meta's mark": func(c *State) {
-			b := rows.AppendMeta(nil, &c.meta)
-			c.tx.Put(c.tables.Meta, rows.MetaKey, b[:len(b)-1])
+			b := rows.AppendMeta(nil, &c.applier.meta)
+			c.applier.tx.Put(c.applier.tables.Meta, rows.MetaKey, b[:len(b)-1])
 		},
-		"a session's key":        func(c *State) { c.tx.Put(c.tables.Sessions, []byte("short"), nil) },
-		"a session":              func(c *State) { c.tx.Put(c.tables.Sessions, rows.BE8(1), []byte{1}) },
-		"no fingerprints":        func(c *State) { c.tx.Delete(c.tables.Fingerprints, rows.BE8(1)) },
-		"a hole in fingerprints": func(c *State) { c.tx.Put(c.tables.Fingerprints, rows.BE8(4), make([]byte, 24)) },
-		"half a fingerprint":     func(c *State) { c.tx.Put(c.tables.Fingerprints, rows.BE8(1), make([]byte, 47)) },
-		"too many fingerprints":  func(c *State) { c.tx.Put(c.tables.Fingerprints, rows.BE8(3), make([]byte, 24)) },
-		"the window's setting":   func(c *State) { c.tx.Put(c.tables.Settings, []byte(SettingWindow), rows.BE8(0)) },
+		"a session's key":        func(c *State) { c.applier.tx.Put(c.applier.tables.Sessions, []byte("short"), nil) },
+		"a session":              func(c *State) { c.applier.tx.Put(c.applier.tables.Sessions, rows.BE8(1), []byte{1}) },
+		"no fingerprints":        func(c *State) { c.applier.tx.Delete(c.applier.tables.Fingerprints, rows.BE8(1)) },
+		"a hole in fingerprints": func(c *State) { c.applier.tx.Put(c.applier.tables.Fingerprints, rows.BE8(4), make([]byte, 24)) },
+		"half a fingerprint":     func(c *State) { c.applier.tx.Put(c.applier.tables.Fingerprints, rows.BE8(1), make([]byte, 47)) },
+		"too many fingerprints":  func(c *State) { c.applier.tx.Put(c.applier.tables.Fingerprints, rows.BE8(3), make([]byte, 24)) },
+		"the window's setting":   func(c *State) { c.applier.tx.Put(c.applier.tables.Settings, []byte(SettingWindow), rows.BE8(0)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -94,11 +94,11 @@ func TestApplyingOnRowsThatMakeNoSenseStopsTheCore(t *testing.T) {
 		commit []byte
 	}{
 		"a stream": {func(c *State) {
-			c.heads = heads.NewCache(c.table(c.tables.Streams))
-			c.tx.Put(c.tables.Streams, []byte("a"), []byte("x"))
+			c.applier.heads = heads.NewCache(c.applier.table(c.applier.tables.Streams))
+			c.applier.tx.Put(c.applier.tables.Streams, []byte("a"), []byte("x"))
 		}, sealed(t, "3")},
-		"a producer": {func(c *State) { c.tx.Put(c.tables.Producers, []byte("p"), rows.BE8(77)) }, producer},
-		"the fingerprint of an event that comes again": {func(c *State) { c.tx.Delete(c.tables.Fingerprints, rows.BE8(1)) }, sealed(t, "1")},
+		"a producer": {func(c *State) { c.applier.tx.Put(c.applier.tables.Producers, []byte("p"), rows.BE8(77)) }, producer},
+		"the fingerprint of an event that comes again": {func(c *State) { c.applier.tx.Delete(c.applier.tables.Fingerprints, rows.BE8(1)) }, sealed(t, "1")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -121,12 +121,12 @@ func TestAClosedCoreGivesTheMemoryOfItsWindowBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := event.Fingerprint{Identity: [16]byte{1}}
-	c.recent.Stage(&f, 0)
-	c.recent.Merge()
+	c.applier.recent.Stage(&f, 0)
+	c.applier.recent.Merge()
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if at, _, err := c.recent.Find(codec.IDOf(&f)); at != 0 || err != nil {
+	if at, _, err := c.applier.recent.Find(codec.IDOf(&f)); at != 0 || err != nil {
 		t.Errorf("the window is still there, and has the event at %d (error %v)", at, err)
 	}
 }

@@ -22,8 +22,8 @@ func Dump(t testing.TB, c *State) string {
 	defer v.Close()
 	var b strings.Builder
 	names := append([]string(nil), rows.CoreTables...)
-	if c.mux != nil {
-		for _, machine := range c.mux.machines {
+	if c.applier.mux != nil {
+		for _, machine := range c.applier.mux.machines {
 			names = append(names, machine.Name)
 		}
 	}
@@ -64,12 +64,12 @@ func digest(b []byte) string {
 // fingerprint rows there are.
 func WindowBounds(t testing.TB, c *State) (floor, last uint64, rows int) {
 	t.Helper()
-	it := c.tx.Scan(c.tables.Fingerprints, nil, nil, false)
+	it := c.applier.tx.Scan(c.applier.tables.Fingerprints, nil, nil, false)
 	defer it.Close()
 	for it.Next() {
 		rows++
 	}
-	return c.recent.Floor(), uint64(c.meta.Mark.Last), rows
+	return c.applier.recent.Floor(), uint64(c.applier.meta.Mark.Last), rows
 }
 
 // The limits that tests run into.

@@ -14,15 +14,15 @@ import (
 // repeats, the error id_conflict, or 0 if the event is new.
 func (t *Tx) Duplicate(stream string, h *event.Header, encoded []byte) (event.Position, error) {
 	f := h.Fingerprint()
-	first, found, err := t.core.recent.Find(codec.IDOf(&f))
+	first, found, err := t.applier.recent.Find(codec.IDOf(&f))
 	if first == 0 || err != nil {
 		return 0, err
 	}
-	head, err := t.core.heads.Get([]byte(stream))
+	head, err := t.applier.heads.Get([]byte(stream))
 	if err != nil {
 		return 0, err
 	}
-	if duplicate, err := t.core.isDuplicate(encoded, head, &f, &found, first); !duplicate {
+	if duplicate, err := t.applier.isDuplicate(encoded, head, &f, &found, first); !duplicate {
 		return 0, err
 	}
 	return first, nil
@@ -33,7 +33,7 @@ func (t *Tx) Duplicate(stream string, h *event.Header, encoded []byte) (event.Po
 //
 // It returns a conflict error if the stored event is in another stream or has different content. If the stored event
 // was purged, it returns false and no error, so that the append stores the event again.
-func (c *State) isDuplicate(encoded []byte, stream *heads.Head, f, found *event.Fingerprint, first event.Position) (bool, error) {
+func (c *applier) isDuplicate(encoded []byte, stream *heads.Head, f, found *event.Fingerprint, first event.Position) (bool, error) {
 	if c.meta.Feature >= feature.StreamsInWindow {
 		if !dedup.MayHold(stream.Name, stream.Position, f, found, first) {
 			return false, idConflict(encoded, first, event.IDConflictStream)

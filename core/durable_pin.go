@@ -32,14 +32,14 @@ func (c *State) PinDurable() (*DurablePin, error) {
 }
 
 func (p *DurablePin) read(c *State) error {
-	row, err := p.State.Get(c.tables.Meta, rows.MetaKey)
+	row, err := p.State.Get(c.applier.tables.Meta, rows.MetaKey)
 	if err != nil || row == nil {
 		return err
 	}
 	if p.Meta, err = rows.DecodeMeta(row); err != nil {
 		return fmt.Errorf("%w: %w", store.ErrCorrupt, err)
 	}
-	if row, err = p.State.Get(c.tables.Meta, rows.ConfigurationKey); err != nil {
+	if row, err = p.State.Get(c.applier.tables.Meta, rows.ConfigurationKey); err != nil {
 		return err
 	}
 	p.configIndex, p.configuration, err = rows.DecodeConfiguration(row)

@@ -36,7 +36,7 @@ func PadCommit(bytes int, waiter uint64) []byte {
 	return InternalCommit(ops.Erase, wire.AppendBytes(nil, 2, make([]byte, bytes)), waiter)
 }
 
-func (c *State) erase(encoded []byte) error {
+func (c *applier) erase(encoded []byte) error {
 	if len(encoded) == 0 {
 		return nil // the operation only pads Raft's log; see PadCommit
 	}

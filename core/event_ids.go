@@ -18,7 +18,7 @@ var beforeIDsKey = []byte("before ids")
 // noteLastBeforeIDs stores the journal's last position if the cluster is about to reach the feature level
 // feature.DeliveryIDs. Deliveries of the events up to that position keep their old form of ids. Call it before raising
 // the feature level.
-func (c *State) noteLastBeforeIDs(level uint32) {
+func (c *applier) noteLastBeforeIDs(level uint32) {
 	if c.meta.Feature < feature.DeliveryIDs && level >= feature.DeliveryIDs && c.meta.Mark.Last > 0 {
 		c.table(c.tables.Meta).Put(beforeIDsKey, rows.BE8(uint64(c.meta.Mark.Last)))
 	}
@@ -33,7 +33,7 @@ func (v *View) LastBeforeIDs() (event.Position, error) {
 // LastBeforeIDs returns the position of the last event whose deliveries keep the old form of ids; see
 // View.LastBeforeIDs.
 func (t *Tx) LastBeforeIDs() (event.Position, error) {
-	return parseLastBeforeIDs(t.tx.Get(t.core.tables.Meta, beforeIDsKey))
+	return parseLastBeforeIDs(t.tx.Get(t.applier.tables.Meta, beforeIDsKey))
 }
 
 func parseLastBeforeIDs(row []byte, err error) (event.Position, error) {
@@ -54,5 +54,5 @@ func (t *Tx) InEpoch(id string) string {
 	if t.Feature() < feature.EventIDs {
 		return id
 	}
-	return id + "-" + hex.EncodeToString(t.core.meta.Epoch[8:]) // skip the timestamp at the start of the epoch
+	return id + "-" + hex.EncodeToString(t.applier.meta.Epoch[8:]) // skip the timestamp at the start of the epoch
 }

@@ -60,7 +60,7 @@ func (c *State) DurableIndex() uint64 { return c.durable.Load().Index }
 // DirtyLeaves estimates how many data pages of the state file the next write to disk will change. Call it on the
 // goroutine that calls Apply.
 func (c *State) DirtyLeaves() int {
-	return c.db.DirtyLeaves() + len(c.heads.Changed()) // changed streams are not in c.db until Publish writes them
+	return c.db.DirtyLeaves() + len(c.applier.heads.Changed()) // changed streams are not in c.db until Publish writes them
 }
 
 // DirtyBytes returns about how much a flush would write.

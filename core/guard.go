@@ -57,7 +57,7 @@ func (m *Mux) checkGuard(c *codec.Commit, i int) *event.Error {
 }
 
 // noteFirst records p as the position of the commit's first event, unless a position is already recorded.
-func (c *State) noteFirst(p event.Position) {
+func (c *applier) noteFirst(p event.Position) {
 	if c.first == 0 {
 		c.first = p
 	}
@@ -65,14 +65,14 @@ func (c *State) noteFirst(p event.Position) {
 
 // passGuard runs after all operations of a commit have succeeded. If the first operation has registered a callback with
 // Operation.Guards, passGuard calls it.
-func (c *State) passGuard(list []codec.Op) error {
+func (c *applier) passGuard(list []codec.Op) error {
 	guard, ok := c.mux.guardOf(list)
 	if !ok {
 		return nil
 	}
 	c.noteFirst(c.lastPosition())
 	name := guard.machine.Name
-	tx := Tx{core: c, tx: c.overlay, machine: name, table: c.tables.Machines[name]}
+	tx := Tx{applier: c, tx: c.overlay, machine: name, table: c.tables.Machines[name]}
 	if err := guard.passedBody(&tx, list[0].Body, c.first); err != nil {
 		return fatalError{err}
 	}

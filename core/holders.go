@@ -200,7 +200,7 @@ func (s *StateMachine) stopsRules(level uint32) bool {
 
 // firstBlockingPin returns the first position in the range (after, through] that a state machine protects from all
 // retention rules. It returns math.MaxUint64 if there is no such position.
-func (c *State) firstBlockingPin(after, through event.Position) (event.Position, error) {
+func (c *applier) firstBlockingPin(after, through event.Position) (event.Position, error) {
 	if c.meta.Feature < feature.NarrowHolds {
 		after = 0
 	}

@@ -14,26 +14,26 @@ import (
 // *event.Error stops the node.
 var internalOps = [...]struct {
 	name  string
-	apply func(*State, codec.ClusterOp) error
+	apply func(*applier, codec.ClusterOp) error
 }{
-	0:                             {"lead", (*State).lead},
-	ops.Advertise - ops.Lead:      {"advertise", func(c *State, in codec.ClusterOp) error { return c.members.Advertise(in) }},
-	ops.ExpireSessions - ops.Lead: {"expire_sessions", func(c *State, in codec.ClusterOp) error { return c.sessions.Expire(in.Text) }},
-	ops.Setting - ops.Lead:        {"setting", func(c *State, in codec.ClusterOp) error { return c.set(string(in.Text), in.Value) }},
-	ops.Retain - ops.Lead:         {"retain", func(c *State, in codec.ClusterOp) error { return c.retain(event.Position(in.Value), in.Losses) }},
-	ops.Purge - ops.Lead: {"purge", func(c *State, in codec.ClusterOp) error {
+	0:                             {"lead", (*applier).lead},
+	ops.Advertise - ops.Lead:      {"advertise", func(c *applier, in codec.ClusterOp) error { return c.members.Advertise(in) }},
+	ops.ExpireSessions - ops.Lead: {"expire_sessions", func(c *applier, in codec.ClusterOp) error { return c.sessions.Expire(in.Text) }},
+	ops.Setting - ops.Lead:        {"setting", func(c *applier, in codec.ClusterOp) error { return c.set(string(in.Text), in.Value) }},
+	ops.Retain - ops.Lead:         {"retain", func(c *applier, in codec.ClusterOp) error { return c.retain(event.Position(in.Value), in.Losses) }},
+	ops.Purge - ops.Lead: {"purge", func(c *applier, in codec.ClusterOp) error {
 		return c.purge(in.Text, event.Revision(in.Value), event.Position(in.Other), in.Losses)
 	}},
-	ops.Feature - ops.Lead:     {"feature", func(c *State, in codec.ClusterOp) error { return c.raiseFeature(in.Value) }},
-	ops.BeginChange - ops.Lead: {"begin_change", func(c *State, in codec.ClusterOp) error { return c.beginChange(in.Text) }},
-	ops.EndChange - ops.Lead:   {"end_change", (*State).endChange},
-	ops.Expect - ops.Lead:      {"expect", (*State).expect},
-	ops.DropStreams - ops.Lead: {"drop_streams", func(c *State, in codec.ClusterOp) error { return c.dropStreams(in.Text) }},
-	ops.Erase - ops.Lead:       {"erase", func(c *State, in codec.ClusterOp) error { return c.erase(in.Text) }},
-	ops.SetRule - ops.Lead:     {"set_rule", (*State).setRule},
-	ops.PassRules - ops.Lead:   {"pass_rules", func(c *State, in codec.ClusterOp) error { return c.passRules(in.Text, in.Losses) }},
-	ops.ArchiveRow - ops.Lead:  {"archive_row", func(c *State, in codec.ClusterOp) error { return archived.SetRow(c.table(c.tables.Meta), in) }},
-	ops.OwnArchive - ops.Lead:  {"own_archive", (*State).ownArchive},
+	ops.Feature - ops.Lead:     {"feature", func(c *applier, in codec.ClusterOp) error { return c.raiseFeature(in.Value) }},
+	ops.BeginChange - ops.Lead: {"begin_change", func(c *applier, in codec.ClusterOp) error { return c.beginChange(in.Text) }},
+	ops.EndChange - ops.Lead:   {"end_change", (*applier).endChange},
+	ops.Expect - ops.Lead:      {"expect", (*applier).expect},
+	ops.DropStreams - ops.Lead: {"drop_streams", func(c *applier, in codec.ClusterOp) error { return c.dropStreams(in.Text) }},
+	ops.Erase - ops.Lead:       {"erase", func(c *applier, in codec.ClusterOp) error { return c.erase(in.Text) }},
+	ops.SetRule - ops.Lead:     {"set_rule", (*applier).setRule},
+	ops.PassRules - ops.Lead:   {"pass_rules", func(c *applier, in codec.ClusterOp) error { return c.passRules(in.Text, in.Losses) }},
+	ops.ArchiveRow - ops.Lead:  {"archive_row", func(c *applier, in codec.ClusterOp) error { return archived.SetRow(c.table(c.tables.Meta), in) }},
+	ops.OwnArchive - ops.Lead:  {"own_archive", (*applier).ownArchive},
 }
 
 // isInternal reports whether number is an internal operation that this binary knows.
@@ -42,7 +42,7 @@ func isInternal(number uint32) bool {
 }
 
 // applyInternal executes one of the cluster's own operations.
-func (c *State) applyInternal(o codec.Op) error {
+func (c *applier) applyInternal(o codec.Op) error {
 	if !isInternal(o.Number) {
 		return fmt.Errorf("%w: unknown operation %d", ErrUndecodable, o.Number)
 	}
@@ -54,7 +54,7 @@ func (c *State) applyInternal(o codec.Op) error {
 	return row.apply(c, in)
 }
 
-func (c *State) lead(in codec.ClusterOp) error {
+func (c *applier) lead(in codec.ClusterOp) error {
 	if len(in.Bytes) != len(event.Epoch{}) {
 		return fmt.Errorf("%w: lead with an epoch of %d bytes", ErrUndecodable, len(in.Bytes))
 	}
@@ -65,7 +65,7 @@ func (c *State) lead(in codec.ClusterOp) error {
 	return nil
 }
 
-func (c *State) beginChange(body []byte) error {
+func (c *applier) beginChange(body []byte) error {
 	begun, err := c.members.Begin(&c.meta, c.principal, body)
 	if begun == nil {
 		return err
@@ -73,7 +73,7 @@ func (c *State) beginChange(body []byte) error {
 	return c.auditChange(typeMembersChanging, *begun, nil)
 }
 
-func (c *State) endChange(in codec.ClusterOp) error {
+func (c *applier) endChange(in codec.ClusterOp) error {
 	ended, err := c.members.End(in)
 	if ended == nil {
 		return err
@@ -81,14 +81,14 @@ func (c *State) endChange(in codec.ClusterOp) error {
 	return c.auditChange(typeMembersChanged, *ended, in.More)
 }
 
-func (c *State) expect(in codec.ClusterOp) error {
+func (c *applier) expect(in codec.ClusterOp) error {
 	if err := c.members.Expect(in); err != nil {
 		return err
 	}
 	return c.auditExpectation(in.Text, in.Bytes)
 }
 
-func (c *State) ownArchive(in codec.ClusterOp) error {
+func (c *applier) ownArchive(in codec.ClusterOp) error {
 	if err := archived.Own(c.table(c.tables.Meta), c.meta.Epoch, in); err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ func FeatureCommit(level uint32, waiter uint64) []byte {
 }
 
 // raiseFeature raises the cluster's feature level (operation 106). It never lowers the level.
-func (c *State) raiseFeature(level uint64) error {
+func (c *applier) raiseFeature(level uint64) error {
 	if level > uint64(c.featureLevel) {
 		return TooOld(uint32(level), c.featureLevel)
 	}

@@ -38,6 +38,14 @@ type Lineage struct {
 // be distinguished from results of the old cluster. Clients notice the new epoch and open new sessions. The members of
 // the old cluster are marked as removed, so an old node stops if it contacts the new cluster.
 func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
+	ended, producers, err = c.applier.beginLineage(l)
+	if err == nil {
+		c.Publish()
+	}
+	return ended, producers, err
+}
+
+func (c *applier) beginLineage(l Lineage) (ended, producers int, err error) {
 	ended, producers = c.sessions.KeepOnlyProducers()
 	if err := c.members.Restart(l.Self, l.Former); err != nil {
 		return 0, 0, err
@@ -68,12 +76,11 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 		return 0, 0, err
 	}
 	c.changed = true
-	c.Publish()
 	return ended, producers, nil
 }
 
 // runRestoreHooks lets the state machines change their rows for the new cluster.
-func (c *State) runRestoreHooks() error {
+func (c *applier) runRestoreHooks() error {
 	if c.mux == nil {
 		return nil
 	}
@@ -81,7 +88,7 @@ func (c *State) runRestoreHooks() error {
 		if m.Restored == nil {
 			continue
 		}
-		if err := m.Restored(&Tx{core: c, tx: c.tx, machine: m.Name, table: c.tables.Of(m.Name)}); err != nil {
+		if err := m.Restored(&Tx{applier: c, tx: c.tx, machine: m.Name, table: c.tables.Of(m.Name)}); err != nil {
 			return fmt.Errorf("restore %s: %w", m.Name, err)
 		}
 	}

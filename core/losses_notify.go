@@ -134,7 +134,7 @@ func readLoss(r *wire.Row, d Deletion) Loss {
 // encoded list of readers comes from field 4 of the operation. Each notice covers only the range that was actually
 // deleted.
 func (t *Tx) TellLosses(d Deletion, list []byte) error {
-	c := t.core
+	c := t.applier
 	r := wire.ReadRow(list)
 	for r.More() {
 		streams, types := string(r.Text()), string(r.Text())
@@ -155,12 +155,12 @@ func (t *Tx) TellLosses(d Deletion, list []byte) error {
 
 // tellLosses notifies readers that events which they still needed were deleted. It wraps Tx.TellLosses for this
 // package's own operations, which have no Tx.
-func (c *State) tellLosses(d Deletion, list []byte) error {
+func (c *applier) tellLosses(d Deletion, list []byte) error {
 	if len(list) == 0 {
 		return nil
 	}
 	if c.overlay == nil {
 		c.overlay = c.tx.Scratch()
 	}
-	return (&Tx{core: c, tx: c.overlay}).TellLosses(d, list)
+	return (&Tx{applier: c, tx: c.overlay}).TellLosses(d, list)
 }

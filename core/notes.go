@@ -40,8 +40,8 @@ const maxNotes = 4096
 // Note queues a change notification for the Observe function of the transaction's machine, if it has one. The
 // notification is delivered only if the operation takes effect.
 func (t *Tx) Note(what any) {
-	if i := t.core.mux.byName[t.machine]; t.core.mux.machines[i].Observe != nil {
-		t.core.notes = append(t.core.notes, note{machine: i, what: what})
+	if i := t.applier.mux.byName[t.machine]; t.applier.mux.machines[i].Observe != nil {
+		t.applier.notes = append(t.applier.notes, note{machine: i, what: what})
 	}
 }
 
@@ -49,15 +49,15 @@ func (t *Tx) Note(what any) {
 // after Publish, on the same goroutine.
 func (c *State) Notify() {
 	index, _ := c.AppliedIndex()
-	c.notify(false, index)
-	if cap(c.notes) > maxNotes {
-		c.notes, c.observed = nil, nil
+	c.applier.notify(false, index)
+	if cap(c.applier.notes) > maxNotes {
+		c.applier.notes, c.applier.observed = nil, nil
 	}
 }
 
 // foresee passes each queued change notification to its state machine's Foresee function, just before
 // readers can see the changes.
-func (c *State) foresee() {
+func (c *applier) foresee() {
 	for _, n := range c.notes {
 		if see := c.mux.machines[n.machine].Foresee; see != nil {
 			see(n.what)
@@ -67,7 +67,7 @@ func (c *State) foresee() {
 
 // notify delivers the queued change notifications to the state machines' Observe functions, and removes them from the
 // queue. If the flag (first) is true, it handles only machines that set ObservesFirst.
-func (c *State) notify(first bool, index uint64) {
+func (c *applier) notify(first bool, index uint64) {
 	if len(c.notes) == 0 {
 		return
 	}
@@ -102,13 +102,13 @@ func (c *State) AnnounceReplacement() error {
 }
 
 func (c *State) announce(hookOf func(*StateMachine) func(*View) error) error {
-	if c.mux == nil {
+	if c.applier.mux == nil {
 		return nil
 	}
 	v := c.View()
 	defer v.Close()
-	for i := range c.mux.machines {
-		machine := &c.mux.machines[i]
+	for i := range c.applier.mux.machines {
+		machine := &c.applier.mux.machines[i]
 		if hook := hookOf(machine); hook != nil {
 			if err := hook(v); err != nil {
 				return fmt.Errorf("open %s: %w", machine.Name, err)

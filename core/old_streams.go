@@ -63,7 +63,7 @@ func DropStreamsCommit(names []string, waiter uint64) []byte {
 	return InternalCommit(ops.DropStreams, wire.AppendBytes(nil, 1, list), waiter)
 }
 
-func (c *State) dropStreams(list []byte) error {
+func (c *applier) dropStreams(list []byte) error {
 	r := wire.ReadRow(list)
 	for r.More() {
 		name := r.Text()

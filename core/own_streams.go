@@ -26,7 +26,7 @@ import (
 //
 // EndStreams cannot be rolled back, so call it only from a timer.
 func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...string) error {
-	c := t.core
+	c := t.applier
 	if others, err := t.hasUnnumbered(prefix); err != nil {
 		return err
 	} else if others {
@@ -56,13 +56,13 @@ func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...strin
 func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
 	// Streams created in this batch of Raft entries are not in the table yet. Check them too, because nodes batch
 	// entries differently and must all get the same result.
-	for _, h := range t.core.heads.Changed() {
+	for _, h := range t.applier.heads.Changed() {
 		if rest, ok := strings.CutPrefix(h.Name, prefix); ok && h.Revision > 0 && (rest < "1" || rest[0] > '9') {
 			return true, nil
 		}
 	}
 	for _, span := range [...][2][]byte{{[]byte(prefix), []byte(prefix + "1")}, {rows.PrefixEnd(prefix + "9"), rows.PrefixEnd(prefix)}} {
-		it := t.tx.Scan(t.core.tables.Streams, span[0], span[1], false)
+		it := t.tx.Scan(t.applier.tables.Streams, span[0], span[1], false)
 		found, err := it.Next(), it.Err()
 		it.Close()
 		if found || err != nil {
@@ -75,7 +75,7 @@ func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
 // endUpTo deletes the events of the streams with a prefix, up to the given position. It does so by updating the
 // retention rule for that prefix.
 func (t *Tx) endUpTo(prefix string, through event.Position) error {
-	c := t.core
+	c := t.applier
 	rule := Rule{StreamPrefix: prefix}
 	if t.Feature() >= feature.SpareOldStreams {
 		rule.TypePrefix = strings.ReplaceAll(prefix, "/", ".")
@@ -119,11 +119,11 @@ func (t *Tx) endUpTo(prefix string, through event.Position) error {
 }
 
 func (t *Tx) putIn(table store.Table, key, value []byte) {
-	t.core.hash.Row(table, key, value, false)
+	t.applier.hash.Row(table, key, value, false)
 	t.tx.Put(table, key, value)
 }
 
 func (t *Tx) deleteIn(table store.Table, key []byte) {
-	t.core.hash.Row(table, key, nil, true)
+	t.applier.hash.Row(table, key, nil, true)
 	t.tx.Delete(table, key)
 }

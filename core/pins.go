@@ -19,7 +19,7 @@ import (
 // So the lowest pin is the first row. Pins block retention, but not purges. Mux.CheckPurge blocks purges.
 
 // First returns the oldest position that retention has not deleted. Tx.Pin fails for lower positions.
-func (t *Tx) First() event.Position { return max(t.core.meta.Mark.First, 1) }
+func (t *Tx) First() event.Position { return max(t.applier.meta.Mark.First, 1) }
 
 // Pin stops retention from deleting events from the given position on, until Unpin is called with the same position and
 // name. Pin is idempotent. A position below First fails with the code compacted.
@@ -30,16 +30,16 @@ func (t *Tx) Pin(position event.Position, name []byte) error {
 		return e
 	}
 	key, value := t.pinKey(position, name), []byte{1}
-	t.core.hash.Row(t.core.tables.Pins, key, value, false)
-	t.tx.Put(t.core.tables.Pins, key, value)
+	t.applier.hash.Row(t.applier.tables.Pins, key, value, false)
+	t.tx.Put(t.applier.tables.Pins, key, value)
 	return nil
 }
 
 // Unpin ends the protection from retention that Pin set with the same position and name, if there is any.
 func (t *Tx) Unpin(position event.Position, name []byte) {
 	key := t.pinKey(position, name)
-	t.core.hash.Row(t.core.tables.Pins, key, nil, true)
-	t.tx.Delete(t.core.tables.Pins, key)
+	t.applier.hash.Row(t.applier.tables.Pins, key, nil, true)
+	t.tx.Delete(t.applier.tables.Pins, key)
 }
 
 func (t *Tx) pinKey(position event.Position, name []byte) []byte {

@@ -10,20 +10,20 @@ import (
 // the disk then reads the rows of many operations at a time. A Prefetch cannot change the state, so a wrong
 // or missing key only costs time.
 type Prefetch struct {
-	core  *State
-	table store.Table
+	applier *applier
+	table   store.Table
 }
 
 // Row prefetches a row of the machine's table.
-func (p Prefetch) Row(key []byte) { p.core.tx.Prefetch(p.table, key) }
+func (p Prefetch) Row(key []byte) { p.applier.tx.Prefetch(p.table, key) }
 
 // Stream prefetches the row of a stream that the operation appends to.
-func (p Prefetch) Stream(name []byte) { p.core.heads.Prefetch(name) }
+func (p Prefetch) Stream(name []byte) { p.applier.heads.Prefetch(name) }
 
 // Get reads a row of the machine's table, or returns nil. Use it to find the key of another row to prefetch. The row
 // may lack the changes of earlier operations, which may not have been executed yet.
 func (p Prefetch) Get(key []byte) []byte {
-	value, _ := p.core.tx.Get(p.table, key) // the operation reports the error when it reads the row
+	value, _ := p.applier.tx.Get(p.table, key) // the operation reports the error when it reads the row
 	return value
 }
 
@@ -39,7 +39,7 @@ func (o *Operation[T]) Prefetches(name func(Prefetch, T)) *Operation[T] {
 }
 
 // prefetchRows starts to read the rows of commits that are executed next.
-func (c *State) prefetchRows(commits []codec.Commit) {
+func (c *applier) prefetchRows(commits []codec.Commit) {
 	for i := range commits {
 		for _, o := range commits[i].Ops {
 			c.prefetchOp(o)
@@ -47,13 +47,13 @@ func (c *State) prefetchRows(commits []codec.Commit) {
 	}
 }
 
-func (c *State) prefetchOp(o codec.Op) {
+func (c *applier) prefetchOp(o codec.Op) {
 	if o.Number == ops.Append {
-		Prefetch{core: c}.Stream(codec.StreamOfAppend(o.Body))
+		Prefetch{applier: c}.Stream(codec.StreamOfAppend(o.Body))
 		return
 	}
 	e, ok := c.mux.find(o.Number)
 	if ok && e.columns().prefetch != nil {
-		e.columns().prefetch(Prefetch{core: c, table: c.tables.Machines[e.machine.Name]}, o.Body)
+		e.columns().prefetch(Prefetch{applier: c, table: c.tables.Machines[e.machine.Name]}, o.Body)
 	}
 }

@@ -43,7 +43,7 @@ func TestAPrefetchReadsItsMachinesRowsAndChangesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c.prefetchRows([]codec.Commit{
+	c.applier.prefetchRows([]codec.Commit{
 		{Ops: []codec.Op{{Number: ops.PutKey, Body: []byte("a")}, {Number: ops.DeleteKey, Body: []byte("a")}, {Number: ops.StartRun, Body: nil}}},
 		{Ops: []codec.Op{{Number: ops.Append, Body: []byte("malformed")}, {Number: ops.PutKey, Body: []byte("b")}}},
 	})

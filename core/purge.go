@@ -51,7 +51,7 @@ func purgeBody(stream string, before event.Revision, through event.Position) []b
 //
 // The stream's revision, the hashes for duplicate detection and the client sessions do not change. The stream's row
 // stores the position permanently, because purged events may be appended again (duplicate.go).
-func (c *State) purge(stream []byte, before event.Revision, through event.Position, losses []byte) error {
+func (c *applier) purge(stream []byte, before event.Revision, through event.Position, losses []byte) error {
 	head, err := c.heads.Get(stream)
 	if err != nil {
 		return err
@@ -86,7 +86,7 @@ func (c *State) purge(stream []byte, before event.Revision, through event.Positi
 // PurgeWhole purges all events of a stream that belongs to a state machine. It ignores the limit maxPurges, and does
 // not notify readers that still need the events. It cannot be rolled back, so call it only from StateMachine.Lose.
 func (t *Tx) PurgeWhole(stream string) error {
-	c := t.core
+	c := t.applier
 	head, err := c.heads.Get([]byte(stream))
 	if err != nil || head.Revision == 0 || head.Position < t.First() {
 		return err
@@ -135,7 +135,7 @@ func (v *View) purgeable(stream string, before event.Revision) (head StreamHead,
 	return head, v.mux.CheckPurge(v, stream, before)
 }
 
-func (c *State) loadPurges() error {
+func (c *applier) loadPurges() error {
 	it := c.tx.Scan(c.tables.Purges, nil, nil, false)
 	defer it.Close()
 	for it.Next() {

@@ -16,7 +16,7 @@ func isPurgedEventKey(key []byte) bool { return len(key) == 9 && key[0] == 0xff 
 // PurgeEvent hides one event from all reads, and lets an erasure remove it. It cannot be rolled back, so call it only
 // from a timer, or from an operation that is alone in its commit and cannot fail.
 func (t *Tx) PurgeEvent(p event.Position) {
-	if c := t.core; p >= t.First() && !c.purges.HasEvent(p) {
+	if c := t.applier; p >= t.First() && !c.purges.HasEvent(p) {
 		c.purges.SetEvent(p)
 		t.putIn(c.tables.Purges, purgedEventKey(p), rows.BE8(uint64(p)))
 		c.retentionChanged = true
@@ -25,7 +25,7 @@ func (t *Tx) PurgeEvent(p event.Position) {
 
 // IsPurgedEvent reports whether PurgeEvent has hidden the event at p. It returns false once retention has
 // deleted that position.
-func (t *Tx) IsPurgedEvent(p event.Position) bool { return t.core.purges.HasEvent(p) }
+func (t *Tx) IsPurgedEvent(p event.Position) bool { return t.applier.purges.HasEvent(p) }
 
 // Dependents returns the operations to execute, in order, before a stream is purged up to a position. They purge
 // related events, which must be deleted together with the stream's events.

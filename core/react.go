@@ -39,15 +39,15 @@ type reactor struct {
 // ReactionCost returns a counter with which a state machine's Appended callback can limit its work. The counter is 0 at
 // the start of each Raft entry. A failed commit does not take its additions back.
 func (t *Tx) ReactionCost() *int {
-	i := slices.IndexFunc(t.core.reactors, func(r reactor) bool { return r.machine.Name == t.machine })
-	return &t.core.reactors[i].cost
+	i := slices.IndexFunc(t.applier.reactors, func(r reactor) bool { return r.machine.Name == t.machine })
+	return &t.applier.reactors[i].cost
 }
 
 // React makes sure that the state machine's Appended callback receives the following events. It overrides a false
 // result that the machine's Reacts callback gave earlier in this Raft entry.
 func (t *Tx) React() {
-	for i := range t.core.reactors {
-		if r := &t.core.reactors[i]; r.machine.Name == t.machine {
+	for i := range t.applier.reactors {
+		if r := &t.applier.reactors[i]; r.machine.Name == t.machine {
 			r.asked, r.reacts = true, true
 		}
 	}
@@ -69,7 +69,7 @@ func reactorsOf(mux *Mux) []reactor {
 // appending operation has made so far. It is nil for a plain append.
 //
 // A false result of Reacts is cached until the entry ends, or until changes are rolled back (see rollback).
-func (c *State) react(layer *store.Tx, e Appended) error {
+func (c *applier) react(layer *store.Tx, e Appended) error {
 	for i := range c.reactors {
 		r := &c.reactors[i]
 		if r.asked && !r.reacts {
@@ -81,7 +81,7 @@ func (c *State) react(layer *store.Tx, e Appended) error {
 			}
 			layer = c.overlay
 		}
-		tx := Tx{core: c, tx: layer, machine: r.machine.Name, table: c.tables.Of(r.machine.Name)}
+		tx := Tx{applier: c, tx: layer, machine: r.machine.Name, table: c.tables.Of(r.machine.Name)}
 		if !r.asked {
 			reacts, err := r.machine.Reacts(&tx)
 			if err != nil {
@@ -111,7 +111,7 @@ func (u fatalError) Is(target error) bool { return errors.Is(u.error, target) }
 
 // recheckReactors runs after a rollback. The rollback may have undone the change that ended a state machine's wait for
 // events. So machines that were not waiting will be asked again (StateMachine.Reacts).
-func (c *State) recheckReactors() {
+func (c *applier) recheckReactors() {
 	for i := range c.reactors {
 		if r := &c.reactors[i]; !r.reacts {
 			r.asked = false
@@ -121,7 +121,7 @@ func (c *State) recheckReactors() {
 
 // beginReactions runs at the start of each Raft entry. It makes sure that each state machine is asked again whether it
 // waits for events.
-func (c *State) beginReactions() {
+func (c *applier) beginReactions() {
 	for i := range c.reactors {
 		c.reactors[i].asked = false
 		c.reactors[i].cost = 0

@@ -59,11 +59,11 @@ func (m *Mux) Events(v *View, b []byte, each func(op int, encoded []byte)) error
 
 // Excuse discards the validation errors of the current operation's events. Call it if the operation repeats an earlier
 // one, because a repeat must succeed even if the event types have changed.
-func (t *Tx) Excuse() { t.core.refusals = nil }
+func (t *Tx) Excuse() { t.applier.refusals = nil }
 
 // remainingRefusal returns err if it is not nil, or else the operation's first remaining validation error. Such an
 // error belongs to an event that the operation has stored for later instead of appending it.
-func (c *State) remainingRefusal(err error) error {
+func (c *applier) remainingRefusal(err error) error {
 	if err != nil {
 		return err
 	}

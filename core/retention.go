@@ -22,7 +22,7 @@ func retainBody(first event.Position) []byte { return wire.AppendUint(nil, 2, ui
 
 // retain deletes old events by raising the journal's first readable position. It never lowers that position.
 // RemoveRetained deletes the files later.
-func (c *State) retain(first event.Position, losses []byte) error {
+func (c *applier) retain(first event.Position, losses []byte) error {
 	mark := &c.meta.Mark
 	if first > mark.Last+1 {
 		return event.Errorf(event.CodeInvalid, "nothing before position %d: the journal ends at %d", first, mark.Last)

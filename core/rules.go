@@ -85,7 +85,7 @@ func rulesOf(it *store.Iterator) (rules []Rule, err error) {
 	return rules, nil
 }
 
-func (c *State) rules() ([]Rule, error) {
+func (c *applier) rules() ([]Rule, error) {
 	return rulesOf(c.tx.Scan(c.tables.Settings, ruleKeys, rows.PrefixEnd(string(ruleKeys)), false))
 }
 
@@ -102,7 +102,7 @@ func SetRuleCommit(r Rule, waiter uint64) []byte {
 	return InternalCommit(ops.SetRule, wire.AppendBytes(body, 3, r.TypePrefix), waiter)
 }
 
-func (c *State) setRule(in codec.ClusterOp) error {
+func (c *applier) setRule(in codec.ClusterOp) error {
 	rules, err := c.rules()
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ func passRulesBody(rules []Rule) []byte {
 // passRules trusts the leader's check that the events are old enough and no longer needed (holders.go). Some state
 // machines cannot report which events they need. So passRules also stops at the positions that these machines protect
 // with Tx.Pin.
-func (c *State) passRules(list, losses []byte) error {
+func (c *applier) passRules(list, losses []byte) error {
 	var steps []Deletion
 	r := wire.ReadRow(list)
 	for r.More() {
@@ -195,7 +195,7 @@ func (c *State) passRules(list, losses []byte) error {
 
 // forgetRules deletes the rows of unset retention rules that no longer hide any event. It takes the journal's new first
 // position.
-func (c *State) forgetRules(first event.Position) error {
+func (c *applier) forgetRules(first event.Position) error {
 	rules, err := c.rules()
 	for _, r := range rules {
 		if r.Age == 0 && r.Through < first {
@@ -205,7 +205,7 @@ func (c *State) forgetRules(first event.Position) error {
 	return err
 }
 
-func (c *State) loadRules() error {
+func (c *applier) loadRules() error {
 	rules, err := c.rules()
 	for _, r := range rules {
 		if r.Through >= max(c.meta.Mark.First, 1) {

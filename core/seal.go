@@ -68,7 +68,7 @@ func (s *Seal) Append(dst, b []byte, info CommitInfo) []byte {
 // outdated returns an error if a commit must be checked again. That is the case if the receiving node used old
 // permissions or event types, or did not know the commit's named session. The given client session is nil if the commit
 // has none.
-func (c *State) outdated(m *codec.Commit, s *sessions.Session) *event.Error {
+func (c *applier) outdated(m *codec.Commit, s *sessions.Session) *event.Error {
 	switch {
 	case m.Own || c.meta.Feature < feature.PrincipalsInSeals:
 		return nil
@@ -87,18 +87,18 @@ var editionsKey = []byte("editions")
 // Forbid increments the version number of the permissions or of the event types, so that commits in flight are checked
 // again. Call it if the operation forbids something that was allowed, such as by revoking a permission.
 func (t *Tx) Forbid(kind Checked) {
-	e := &t.core.meta.Editions
+	e := &t.applier.meta.Editions
 	e[kind]++
 	row := e.Append(nil)
-	t.core.hash.Row(t.core.tables.Meta, editionsKey, row, false)
-	t.tx.Put(t.core.tables.Meta, editionsKey, row)
+	t.applier.hash.Row(t.applier.tables.Meta, editionsKey, row, false)
+	t.tx.Put(t.applier.tables.Meta, editionsKey, row)
 }
 
 // Edition returns the current version number of the permissions or of the event types, including the
 // changes of this operation.
-func (t *Tx) Edition(kind Checked) uint64 { return t.core.meta.Editions[kind] }
+func (t *Tx) Edition(kind Checked) uint64 { return t.applier.meta.Editions[kind] }
 
-func (c *State) loadEditions() error {
+func (c *applier) loadEditions() error {
 	row, err := c.tx.Get(c.tables.Meta, editionsKey)
 	if err != nil {
 		return fmt.Errorf("read editions: %w", err)

@@ -35,7 +35,7 @@ const (
 	SettingArchiveKeep = "archive_keep"
 
 	// settingErased and settingErasedLog store the journal position and the Raft index of the last erasure. Only
-	// State.erase sets them.
+	// applier.erase sets them.
 	settingErased    = "erased"
 	settingErasedLog = "erased_log"
 	// settingErasedIncarnation stores the value that the counter of unique ids (Tx.Incarnation) had at the last
@@ -68,7 +68,7 @@ func SettingCommit(name string, value uint64, waiter uint64) []byte {
 	return InternalCommit(ops.Setting, body, waiter)
 }
 
-func (c *State) set(name string, value uint64) error {
+func (c *applier) set(name string, value uint64) error {
 	bounds, known := settings[name]
 	switch {
 	case !known || strings.HasPrefix(name, settingErased) || name == SettingPaused && c.meta.Feature < feature.PausedRestore,
@@ -90,7 +90,7 @@ func (c *State) set(name string, value uint64) error {
 }
 
 // loadSetting reads a setting from the state. If the setting is not set, it returns the given default.
-func (c *State) loadSetting(name string, other uint64) (uint64, error) {
+func (c *applier) loadSetting(name string, other uint64) (uint64, error) {
 	row, err := c.tx.Get(c.tables.Settings, []byte(name))
 	if err != nil {
 		return 0, fmt.Errorf("read setting: %w", err)

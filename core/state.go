@@ -12,13 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/edri-io/edri/core/internal/codec"
-	"github.com/edri-io/edri/core/internal/dedup"
-	"github.com/edri-io/edri/core/internal/heads"
-	"github.com/edri-io/edri/core/internal/members"
 	"github.com/edri-io/edri/core/internal/rows"
-	"github.com/edri-io/edri/core/internal/sessions"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
@@ -32,13 +26,6 @@ const (
 
 // DefaultSegmentBytes is the default size at which a file (segment) of the journal is full.
 const DefaultSegmentBytes = 256 << 20
-
-// decodeAhead is how many commits of a Raft entry are decoded before the first is executed. This lets dedup.Index
-// load their data into the CPU cache together.
-const decodeAhead = 32
-
-// maxBatchRecords is the largest capacity at which the slice of records is kept for reuse.
-const maxBatchRecords = 4096
 
 // Config configures a State. The zero value is usable.
 type Config struct {
@@ -67,54 +54,15 @@ type Config struct {
 }
 
 // State is the replicated state, which every node builds identically from the committed Raft entries; see the package's
-// documentation. One goroutine at a time may call Apply, ApplyConfiguration, Publish, Freeze and Close. All other
-// methods are safe for concurrent use.
+// documentation. It owns the files, and shows the changes of its applier to readers.
+//
+// One goroutine at a time may call Apply, ApplyConfiguration, Publish, Freeze and Close. All other methods are
+// safe for concurrent use.
 type State struct {
-	db           *store.DB
-	journal      *log.Journal
-	mux          *Mux
-	segmentBytes int64
-	featureLevel uint32 // highest feature level that this binary supports
-	hashInterval uint64
-	tables       rows.Tables
-
-	// Applying an entry changes the rows in tx and the following fields.
-	tx               *store.Tx
-	meta             Meta // its field Floor is updated at the end of each Raft entry
-	recent           *dedup.Index
-	sessions         *sessions.Table
-	members          members.Tables
-	heads            heads.Cache
-	purges           log.Purges
-	retentionChanged bool         // retention or a purge took effect since the last Publish
-	batch            []log.Record // records appended since the last Publish
-	changed          bool         // the state has changed since the last Publish
-	notes            []note       // change notifications (Tx.Note) that are not delivered yet
-	observed         []any        // buffer that notify reuses
-	err              error        // set after a fatal error or Close
-	paused           atomic.Bool  // the cluster was restored, and is not resumed yet
-
-	// These fields describe the Raft entry that is being applied.
-	now        int64
-	principal  string         // sender of the current commit
-	together   []codec.Op     // the commit's operations, if it is all-or-nothing; see Tx.Beside
-	cause      event.Position // the event whose delivery the commit ends; see Tx.Settles
-	first      event.Position // position of the commit's first event, see guard.go
-	refusals   codec.Refusals // invalid events of the current operation
-	entryEpoch event.Epoch
-	hash       rows.Hash
-	encoder    codec.Encoder
-	results    []byte // buffer that backs each Outcome.Result
-	commits    [decodeAhead]codec.Commit
-	reactors   []reactor
-
-	// These fields describe the current commit. Their memory is reused for the next commit.
-	overlay   *store.Tx // the commit's transaction; nil until a state machine needs it
-	operation Tx
-	opResults []codec.OpResult
-	origin    string // where the next event was copied from; see Tx.Arrives
-	copies    copies
-	scratch   []byte
+	db      *store.DB
+	journal *log.Journal
+	applier applier
+	err     error // set after a fatal error or Close
 
 	publishing sync.Mutex // held during Publish and View, so that a view's parts are consistent
 	published  atomic.Pointer[Meta]
@@ -123,8 +71,6 @@ type State struct {
 	durable atomic.Pointer[Meta]
 
 	erased atomic.Uint64 // position of the last erasure that this node has finished
-
-	checkpoints atomic.Pointer[[]Checkpoint] // recent state hashes, oldest first; copy-on-write
 }
 
 // Open is Prepare and then Recover.
@@ -165,18 +111,18 @@ func Prepare(dir string, cfg Config) (*State, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open state: %w", err)
 	}
-	c := &State{db: db, mux: cfg.Machines, segmentBytes: cfg.SegmentBytes,
-		featureLevel: cfg.FeatureLevel, hashInterval: cfg.HashInterval, reactors: reactorsOf(cfg.Machines)}
-	c.tables = rows.TablesOf(db, cfg.Machines.names())
-	c.tx = db.Begin()
-	if err := c.load(cfg.InMemory); err != nil {
+	c := &State{db: db}
+	if err := c.applier.load(db.Begin(), rows.TablesOf(db, cfg.Machines.names()), cfg); err != nil {
 		return nil, errors.Join(fmt.Errorf("load state: %w", err), db.Close())
 	}
-	c.journal, err = log.Prepare(filepath.Join(dir, JournalDir), c.meta.Mark, log.Config{
-		SegmentBytes: c.segmentBytes, MaxOpen: cfg.MaxOpen, InMemory: cfg.InMemory, Seam: cfg.Seam, Logger: cfg.Logger,
+	meta := c.applier.meta
+	c.published.Store(&meta)
+	c.durable.Store(&meta)
+	c.journal, err = log.Prepare(filepath.Join(dir, JournalDir), c.applier.meta.Mark, log.Config{
+		SegmentBytes: c.applier.segmentBytes, MaxOpen: cfg.MaxOpen, InMemory: cfg.InMemory, Seam: cfg.Seam, Logger: cfg.Logger,
 	})
 	if err != nil {
-		c.recent.Close()
+		c.applier.recent.Close()
 		return nil, errors.Join(fmt.Errorf("open journal: %w", err), db.Close())
 	}
 	return c, nil
@@ -191,7 +137,7 @@ func (c *State) Recover() error {
 	if err := c.journal.Recover(); err != nil {
 		return err
 	}
-	c.journal.Retain(c.meta.Mark.First, c.purges.Copy())
+	c.journal.Retain(c.applier.meta.Mark.First, c.applier.purges.Copy())
 	return nil
 }
 
@@ -213,50 +159,35 @@ func checkOrphans(dir string) error {
 
 // Publish atomically makes the newly applied changes visible to readers. Call it after each batch of Raft entries.
 func (c *State) Publish() {
-	if c.err != nil || !c.changed {
+	a := &c.applier
+	if c.err != nil || !a.changed {
 		return
 	}
-	c.changed = false
-	c.writeRows()
-	c.notify(true, c.meta.Index)
-	c.foresee()
-	meta := c.meta
+	a.writeRows()
+	a.notify(true, a.meta.Index)
+	a.foresee()
+	meta := a.meta
 	c.publishing.Lock()
 	c.db.Publish()
-	if len(c.batch) > 0 {
-		c.journal.Append(c.batch, c.meta.Mark)
+	if len(a.batch) > 0 {
+		c.journal.Append(a.batch, meta.Mark)
 	}
-	if c.retentionChanged {
-		c.retentionChanged = false
-		c.journal.Retain(c.meta.Mark.First, c.purges.Copy())
+	if a.retentionChanged {
+		c.journal.Retain(meta.Mark.First, a.purges.Copy())
 	}
 	c.published.Store(&meta)
 	c.publishing.Unlock()
-	clear(c.batch) // the journal now owns the records' memory
-	if c.batch = c.batch[:0]; cap(c.batch) > maxBatchRecords {
-		c.batch = nil
-	}
+	a.beginBatch()
 }
-
-// writeRows writes the changed streams, sessions and metadata to their tables. Apply changes them only in memory.
-func (c *State) writeRows() {
-	c.heads.Write()
-	c.sessions.Write()
-	c.scratch = rows.AppendMeta(c.scratch[:0], &c.meta)
-	c.tx.Put(c.tables.Meta, rows.MetaKey, c.scratch)
-}
-
-// table returns one of this package's tables, outside the transaction of the current commit.
-func (c *State) table(id store.Table) rows.Table { return rows.NewTable(c.tx, &c.hash, id) }
 
 // RowCounts returns how many rows were read and written since Open. Reads of views do not count. Call it on the
 // goroutine that calls Apply.
-func (c *State) RowCounts() (read, written uint64) { return c.tx.RowCounts() }
+func (c *State) RowCounts() (read, written uint64) { return c.applier.tx.RowCounts() }
 
 // Close waits until all views are closed, and then closes the files. It does not write pending changes to disk. After a
 // restart, the node applies them again from the Raft log.
 func (c *State) Close() error {
 	c.err = errors.New("the state is closed")
-	c.recent.Close()
+	c.applier.recent.Close()
 	return errors.Join(c.journal.Close(), c.db.Close())
 }

@@ -24,8 +24,8 @@ func BenchmarkStateHash(b *testing.B) {
 			b.ResetTimer()
 			for done := 0; done < b.N; done += events {
 				index++
-				c.hash.Begin(&c.meta)
-				c.meta.Hash = c.hash.End(index, 1, &c.meta, c.results, c.recent.OfEntry())
+				c.applier.hash.Begin(&c.applier.meta)
+				c.applier.meta.Hash = c.applier.hash.End(index, 1, &c.applier.meta, c.applier.results, c.applier.recent.OfEntry())
 			}
 		})
 	}

@@ -12,7 +12,7 @@ import (
 // Tx is the transaction in which a state machine executes an operation. It gives access to the machine's own table, and
 // appends events to the journal. It sees the changes of earlier operations in the same commit.
 type Tx struct {
-	core    *State
+	applier *applier
 	tx      *store.Tx
 	machine string
 	table   store.Table
@@ -21,29 +21,29 @@ type Tx struct {
 
 // Now returns the time that the leader wrote into the current Raft entry, in nanoseconds since 1970. Timers are set
 // relative to this time.
-func (t *Tx) Now() int64 { return t.core.now }
+func (t *Tx) Now() int64 { return t.applier.now }
 
 // Stamp returns the current Raft entry's commit time. Unlike Now, it never decreases from one entry to the next.
-func (t *Tx) Stamp() int64 { return t.core.meta.Stamp }
+func (t *Tx) Stamp() int64 { return t.applier.meta.Stamp }
 
 // Feature returns the cluster's feature level. If an operation's behaviour has changed since a release, it must keep
 // the old behaviour below the level that introduced the change.
-func (t *Tx) Feature() uint32 { return t.core.meta.Feature }
+func (t *Tx) Feature() uint32 { return t.applier.meta.Feature }
 
 // Epoch is the cluster's epoch. A restore begins a new one.
-func (t *Tx) Epoch() event.Epoch { return t.core.meta.Epoch }
+func (t *Tx) Epoch() event.Epoch { return t.applier.meta.Epoch }
 
 // Principal returns the sender of the commit. It is empty for an anonymous caller, or for the cluster itself.
-func (t *Tx) Principal() string { return t.core.principal }
+func (t *Tx) Principal() string { return t.applier.principal }
 
 // Settles records that the commit ends the delivery of the event at position p, for example by acknowledging it. Events
 // that the commit appends afterwards record p as the event that caused them.
-func (t *Tx) Settles(p event.Position) { t.core.cause = p }
+func (t *Tx) Settles(p event.Position) { t.applier.cause = p }
 
 // Beside returns the message of the commit's first operation with the given operation number. It returns nil if there
 // is none, or if the commit sets the flag `each`, which makes its operations independent.
 func (t *Tx) Beside(number uint32) []byte {
-	for _, o := range t.core.together {
+	for _, o := range t.applier.together {
 		if o.Number == number {
 			return o.Body
 		}
@@ -52,28 +52,28 @@ func (t *Tx) Beside(number uint32) []byte {
 }
 
 // Position returns the position of the last event, including the events that this commit has appended so far.
-func (t *Tx) Position() event.Position { return t.core.lastPosition() }
+func (t *Tx) Position() event.Position { return t.applier.lastPosition() }
 
 // Begin is the position that the first event of this commit has, or would have. It is the
 // same for all operations of a commit, and differs between commits that append.
-func (t *Tx) Begin() event.Position { return t.core.meta.Mark.Last + 1 }
+func (t *Tx) Begin() event.Position { return t.applier.meta.Mark.Last + 1 }
 
 // Incarnation issues the next number of a cluster-wide counter, for use as a unique id. No session, subscription,
 // schedule or run has had that number before.
-func (t *Tx) Incarnation() uint64 { return rows.NextIncarnation(&t.core.meta) }
+func (t *Tx) Incarnation() uint64 { return rows.NextIncarnation(&t.applier.meta) }
 
 // Get returns the value of a key, nil if it is absent. The returned slice is valid until the next change.
 func (t *Tx) Get(key []byte) ([]byte, error) { return t.tx.Get(t.table, key) }
 
 // Put sets the value of a key.
 func (t *Tx) Put(key, value []byte) {
-	t.core.hash.Row(t.table, key, value, false)
+	t.applier.hash.Row(t.table, key, value, false)
 	t.tx.Put(t.table, key, value)
 }
 
 // Delete removes a key.
 func (t *Tx) Delete(key []byte) {
-	t.core.hash.Row(t.table, key, nil, true)
+	t.applier.hash.Row(t.table, key, nil, true)
 	t.tx.Delete(t.table, key)
 }
 
@@ -85,19 +85,19 @@ func (t *Tx) Scan(lo, hi []byte, reverse bool) *store.Iterator {
 // In returns the same transaction, but with access to the table of the named state machine. Use it to call that
 // machine's methods. It panics if there is no such machine.
 func (t *Tx) In(machine string) *Tx {
-	return &Tx{core: t.core, tx: t.tx, machine: machine, table: t.core.tables.Of(machine), granted: t.granted}
+	return &Tx{applier: t.applier, tx: t.tx, machine: machine, table: t.applier.tables.Of(machine), granted: t.granted}
 }
 
 // Attempt calls f, which must use only the transaction that it is given. If f returns an error, Attempt rolls back all
 // its changes (rows, events, change notifications, issued unique numbers) and returns the error. The operation may go
 // on if the error is an *event.Error.
 func (t *Tx) Attempt(f func(*Tx) error) error {
-	began := t.core.savepoint()
+	began := t.applier.savepoint()
 	attempt := *t
 	attempt.tx = t.tx.Scratch()
 	if err := f(&attempt); err != nil {
 		attempt.tx.Discard()
-		t.core.rollback(began)
+		t.applier.rollback(began)
 		return err
 	}
 	attempt.tx.Merge()
@@ -124,6 +124,6 @@ func (t *Tx) Append(stream string, expected event.Expected, encoded []byte) (eve
 		return 0, 0, err
 	}
 	f := h.Fingerprint()
-	r, err := t.core.append(t.tx, &a, &f)
+	r, err := t.applier.append(t.tx, &a, &f)
 	return r.Position, r.Revision, err
 }

@@ -58,9 +58,9 @@ type (
 func (c *State) View() *View {
 	c.publishing.Lock()
 	defer c.publishing.Unlock()
-	state, t := c.db.View(), &c.tables
+	state, t := c.db.View(), &c.applier.tables
 	return &View{
-		Meta: *c.published.Load(), tables: t, mux: c.mux, state: state, journal: c.journal.View(),
+		Meta: *c.published.Load(), tables: t, mux: c.applier.mux, state: state, journal: c.journal.View(),
 		streamReader: heads.NewReader(state, t), sessionReader: sessions.NewReader(state, t),
 		memberReader: members.NewReader(state, t), archiveReader: archived.NewReader(state, t),
 	}
