@@ -47,5 +47,5 @@
 // Node.Backup writes the state and the journal at one position, in the format of package backup. It works on any node,
 // while the node runs. It first copies the files that can change to the staging directory, and hard-links the other
 // files there. Restore turns a backup into the data directory of a one-node cluster with a new epoch. node_restore.go
-// has the steps, and core/lineage.go says which data survives. Inspect reads a data directory that no node has open.
+// has the steps, and core/restore.go says which data survives. Inspect reads a data directory that no node has open.
 package consensus

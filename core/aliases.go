@@ -13,12 +13,14 @@ import (
 
 // This file has the names that callers need from the inner packages, where they are documented in full.
 
-// Commits and their results; see package codec.
+// Raft entries, commits and their results; see package codec.
 type (
-	Outcome  = codec.Outcome  // the result of one commit of a Raft entry
-	Refusal  = codec.Refusal  // an event that does not fit its event type
-	Checked  = codec.Checked  // what commits are checked against
-	Editions = codec.Editions // the version number of each Checked
+	Entry       = codec.Entry       // a decoded entry of the Raft log
+	EntryHeader = codec.EntryHeader // what the leader writes into each entry, such as the time
+	Outcome     = codec.Outcome     // the result of one commit of a Raft entry
+	Refusal     = codec.Refusal     // an event that does not fit its event type
+	Checked     = codec.Checked     // what commits are checked against
+	Editions    = codec.Editions    // the version number of each Checked
 )
 
 // Commits are checked against the callers' permissions (Rights) and against the event types (Types).
@@ -83,3 +85,15 @@ func DecodeResultError(result []byte) (*event.Error, error) { return codec.Decod
 // Refuse records why an encoded event has failed validation, and returns that record. It takes the index of the event's
 // operation within the commit (op).
 func Refuse(op int, encoded []byte, why *event.Error) Refusal { return codec.Refuse(op, encoded, why) }
+
+// EncodeEntry returns the entry that holds the commits, in their order.
+func EncodeEntry(h EntryHeader, commits [][]byte) []byte { return codec.EncodeEntry(h, commits) }
+
+// DecodeEntry decodes an entry of the Raft log, whose commits point into b. Errors wrap ErrUndecodable.
+func DecodeEntry(b []byte) (Entry, error) { return codec.DecodeEntry(b) }
+
+// AppendCommit appends a sealed commit and its length to dst.
+func AppendCommit(dst, commit []byte) []byte { return codec.AppendCommit(dst, commit) }
+
+// CutCommit is the inverse of AppendCommit. The boolean result is false if b does not begin with a whole commit.
+func CutCommit(b []byte) (commit, rest []byte, ok bool) { return codec.CutCommit(b) }

@@ -51,20 +51,6 @@ func (c *applier) applyConfiguration(index uint64, configuration []byte) {
 	c.tx.Put(c.tables.Meta, rows.ConfigurationKey, append(rows.BE8(index), configuration...))
 }
 
-// advance finishes the hash of a Raft entry's effects, and records the entry as applied.
-func (c *applier) advance(index, term uint64) {
-	m := &c.meta
-	m.Floor = c.recent.Floor()
-	m.Hash = c.hash.End(index, term, m, c.results, c.recent.OfEntry())
-	if at := index / c.hashInterval * c.hashInterval; at > m.Checkpoint.Index {
-		m.Checkpoint = Checkpoint{Index: at, Hash: m.Hash}
-		kept := AddCheckpoint(*c.checkpoints.Load(), m.Checkpoint)
-		c.checkpoints.Store(&kept)
-	}
-	m.Index, m.Term = index, term
-	c.changed = true
-}
-
 // ErrPanic says that applying an entry broke an invariant. The panic is turned into an error, because Raft would report
 // success to the caller if the applying goroutine panicked.
 var ErrPanic = errors.New("apply panicked")
@@ -79,7 +65,7 @@ func (c *applier) guardedEntry(b []byte) (outcomes []Outcome, err error) {
 }
 
 func (c *applier) applyEntry(b []byte) ([]Outcome, error) {
-	e, err := DecodeEntry(b)
+	e, err := codec.DecodeEntry(b)
 	if err != nil {
 		return nil, err
 	}
@@ -115,9 +101,9 @@ func (c *applier) applyEntry(b []byte) ([]Outcome, error) {
 }
 
 // decodeSome decodes the next len(dst) commits of the entry into dst.
-func decodeSome(dst []codec.Commit, e *Entry) error {
+func decodeSome(dst []codec.Commit, e *codec.Entry) error {
 	for i := range dst {
-		b, _ := e.next()
+		b, _ := e.Next()
 		if err := codec.DecodeSealed(&dst[i], b); err != nil {
 			return fmt.Errorf("%w: %w", ErrUndecodable, err)
 		}

@@ -91,3 +91,8 @@ func ArchiveSegmentCommit(s ArchivedSegment, waiter uint64) []byte {
 func ArchiveNoteCommit(name string, note []byte, waiter uint64) []byte {
 	return InternalCommit(ops.ArchiveRow, archived.EncodeNoteOp(name, note), waiter)
 }
+
+// FeatureCommit returns the commit that raises the cluster's feature level.
+func FeatureCommit(level uint32, waiter uint64) []byte {
+	return InternalCommit(ops.Feature, wire.AppendUint(nil, 2, uint64(level)), waiter)
+}

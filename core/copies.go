@@ -5,51 +5,13 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core/internal/codec"
-	"github.com/edri-io/edri/core/internal/rows"
+	"github.com/edri-io/edri/core/internal/dedup"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/store"
 )
-
-// lineageKey is the key of the cluster's epochs in the table meta. There is no row before the first restore.
-var lineageKey = []byte("lineage")
-
-// Lineage returns the cluster's id and its epochs.
-func (v *View) Lineage() (origin.Lineage, error) {
-	row, err := v.state.Get(v.tables.Meta, lineageKey)
-	return lineageOf(row, v.Epoch, err)
-}
-
-// Lineage returns the cluster's id and its epochs.
-func (t *Tx) Lineage() (origin.Lineage, error) {
-	row, err := t.tx.Get(t.applier.tables.Meta, lineageKey)
-	return lineageOf(row, t.applier.meta.Epoch, err)
-}
-
-func lineageOf(row []byte, epoch event.Epoch, err error) (origin.Lineage, error) {
-	if err != nil {
-		return nil, fmt.Errorf("read lineage: %w", err)
-	}
-	l, err := origin.ParseLineage(row)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", rows.ErrCorrupt, err)
-	}
-	if l.Current() != epoch {
-		// If the row lists only other epochs, the state was restored by a version of edri without links. That version
-		// did not record where the new epoch began, so the cluster counts as a new cluster.
-		return origin.Lineage{{Epoch: epoch}}, nil
-	}
-	return l, nil
-}
-
-// branch adds a new epoch to the stored list of the cluster's epochs. The epoch begins after the journal's last event.
-func (c *applier) branch(epoch event.Epoch) error {
-	l, err := (&Tx{applier: c, tx: c.tx}).Lineage()
-	if err == nil {
-		c.table(c.tables.Meta).Put(lineageKey, append(l, origin.Branch{Epoch: epoch, After: c.meta.Mark.Last}).Append(nil))
-	}
-	return err
-}
 
 // Arrives marks the next event that this operation appends as a copy from another cluster. The origin says where the
 // event came from; see log.Record.
@@ -92,4 +54,46 @@ func (c *applier) appendCopy(layer *store.Tx, a *codec.Append, f *event.Fingerpr
 	}
 	tx := Tx{applier: c, tx: layer, machine: c.copies.machine, table: c.tables.Of(c.copies.machine)}
 	return codec.OpResult{Kind: codec.ResultAppended, Position: why.Position, Duplicate: true}, c.copies.conflict(&tx, from, a.Event, why)
+}
+
+// Older workers and nodes made event ids from a counter, so two clusters can have the same source and id for different
+// events. If such an event is copied, duplicate detection therefore also compares the cluster that it came from.
+
+// fingerprintOfCopy returns the hashes that detect duplicates of an event copied from another cluster. If the event's
+// id was made from a counter, the identity hash may change to include the cluster that the event came from. Any
+// validation error recorded for the event (c.refusals) then gets the new identity too.
+func (c *applier) fingerprintOfCopy(a *codec.Append, sealed *event.Fingerprint, from string) (event.Fingerprint, error) {
+	f := *sealed
+	if c.meta.Feature < feature.CountedCopies {
+		return f, nil
+	}
+	h, err := event.ScanHeader(a.Event)
+	if err != nil {
+		return f, fmt.Errorf("%w: event: %w", ErrUndecodable, err)
+	}
+	if !dedup.IsCounted(&h) {
+		return f, nil
+	}
+	stream := a.Stream
+	if len(stream) == 0 {
+		stream = h.DefaultStream()
+	}
+	if stored, err := c.storedBeforeIDs(dedup.InStream(f, string(stream))); stored || err != nil {
+		return f, err
+	}
+	f.Identity = ids.Sum("copy", origin.First(from), sealed.Identity[:])
+	c.refusals.Rename(codec.IDOf(sealed), codec.IDOf(&f))
+	return f, nil
+}
+
+// storedBeforeIDs reports whether an equal recent event was stored below the feature level feature.DeliveryIDs. At
+// those levels, an event's hashes did not include the cluster that it came from. The check is needed because a new link
+// or a second route may deliver that event again.
+func (c *applier) storedBeforeIDs(f event.Fingerprint) (bool, error) {
+	first, found, err := c.recent.Find(codec.IDOf(&f))
+	if err != nil || found != f {
+		return false, err
+	}
+	last, err := parseLastBeforeIDs(c.tx.Get(c.tables.Meta, beforeIDsKey))
+	return first <= last, err
 }

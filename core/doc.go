@@ -15,6 +15,20 @@
 //
 // Flush.Run, View and the methods whose comments say so may be called from any goroutine.
 //
+// # The parts
+//
+// State owns the files and what readers see. Its applier has everything that an entry may change, and a Tx reaches only
+// that. These packages in internal each own a format or some tables, and know nothing of state machines:
+//
+//	codec     Raft entries, commits, operations and results
+//	rows      the tables, the hash of what is written, and the row of the last applied entry
+//	heads     each stream's last revision and position
+//	dedup     the deduplication window
+//	sessions  client sessions and producers
+//	members   the cluster's nodes and membership changes
+//	archived  the records about the archive
+//	lost      the records of events that a reader has lost
+//
 // # A commit
 //
 // A commit is an encoded protobuf message edri.v1.Commit, both on the network and in the Raft log. The node that
@@ -44,7 +58,7 @@
 //  6. The commit uses up its sequence number, and the session stores the result, even if the commit failed.
 //
 // Operations that change sessions or the cluster itself (open_session, open_producer, close_session, delete_producer
-// and the internal operations of internal.go) must be alone in their commit.
+// and the internal operations of cluster_ops.go) must be alone in their commit.
 //
 // Sessions store the results of commits, so the text of an error from Apply is part of the replicated state. Change
 // such a text only with a new feature level. Build it only from replicated values, never from a path, an address or the
@@ -64,12 +78,12 @@
 // # Idempotence
 //
 // A session keeps its last results until the client acknowledges them, up to 256 results and 64 KiB. The newest result
-// is kept even if it is larger. An erasure drops the results that may contain deleted data (leftovers.go).
+// is kept even if it is larger. An erasure drops the results that may contain deleted data (erase.go).
 //
 // The deduplication window holds the fingerprints (identifying hashes) of the last W events, where W is SettingWindow.
 // A commit's events are compared with each other, and with the window as it was when the commit began. A change of W
 // takes effect with the next commit. Lowering W drops old fingerprints at once. Raising W does not bring them back: the
-// window grows as new events arrive. The window's memory is outside the Go heap (window.go), so Close must not run
+// window grows as new events arrive. The window's memory is outside the Go heap (package dedup), so Close must not run
 // concurrently with Apply.
 //
 // # The state
@@ -77,19 +91,19 @@
 // One row of the table "meta" records the last applied Raft entry. It is written together with the other rows. Integers
 // are big-endian, and BE8 is an integer of 8 bytes. The stored layout is:
 //
-//	meta          "core" -> see meta.go; "configuration" -> BE8 index, Raft's bytes;
-//	              "editions" -> see seal.go; "lineage" -> see copies.go
+//	meta          "core" -> see rows.Meta; "configuration" -> BE8 index, Raft's bytes;
+//	              "editions" -> see seal.go; "lineage" -> see restore.go
 //	streams       name -> BE8 revision, BE8 position of its last event, and if it was
 //	              purged BE8 position up to which
-//	sessions      BE8 id -> see session_row.go
+//	sessions      BE8 id -> see package sessions
 //	producers     name -> BE8 session id
 //	fingerprints  BE8 first position -> 24 bytes for each event that one entry
 //	              appended; gapless, kept for at least the window
-//	members       server id -> see member_row.go
-//	settings      name -> BE8 value; rules of retention, see rules.go
+//	members       server id -> see package members
+//	settings      name -> BE8 value; rules of retention, see retention_rules.go
 //	purges        stream -> BE8 position of the last event that is purged
 //	              0xff, BE8 position -> the same position: a single purged event
-//	pins          see pins.go
+//	pins          see retention_pins.go
 //
 // Each StateMachine also has one table, under its name.
 package core

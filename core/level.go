@@ -5,18 +5,14 @@ import (
 
 	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/internal/format/wire"
 )
+
+// FeatureLevel is the highest feature level that this binary supports.
+const FeatureLevel uint32 = feature.Newest
 
 // TooOld returns the error for a binary that does not support the cluster's feature level.
 func TooOld(cluster, binary uint32) error {
 	return fmt.Errorf("%w: the cluster has feature level %d, this binary knows up to %d: run a newer one", ErrUndecodable, cluster, binary)
-}
-
-// FeatureCommit returns the commit that raises the cluster's feature level.
-func FeatureCommit(level uint32, waiter uint64) []byte {
-	return InternalCommit(ops.Feature, wire.AppendUint(nil, 2, uint64(level)), waiter)
 }
 
 // raiseFeature raises the cluster's feature level (operation 106). It never lowers the level.

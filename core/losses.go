@@ -32,7 +32,7 @@ type Deletion struct {
 	// From and To are the first and the last position of the range to delete.
 	From, To event.Position
 	// This field limits the deletion to single events, by their positions in ascending order. Such events are deleted
-	// along with a purge (purge_events.go). If the field is nil, the deletion covers the whole range.
+	// along with a purge (purge.go). If the field is nil, the deletion covers the whole range.
 	Only []event.Position
 }
 

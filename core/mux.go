@@ -44,15 +44,15 @@ type StateMachine struct {
 	// maximum number of journal bytes that may follow the event. An age of 0 means no limit.
 	//
 	// Set Holds only if the machine can continue without the event. Apply does not stop retention rules at the pins of
-	// a machine that has Holds (rules.go). So never add Holds to a released machine: that would change the results of
-	// Apply.
+	// a machine that has Holds (retention_rules.go). So never add Holds to a released machine: that would change the
+	// results of Apply.
 	Holds func(v *View, pin Pin) (age time.Duration, bytes uint64, err error)
 	// The Needs callback lets a retention rule delete events that a pin's owner, such as a subscription, does not need.
 	// The query has the rule's prefixes and a range of positions. Needs returns the position of the first matching
 	// event that the pin's owner needs, or 0 if there is none. After MaxNeedsLooked events, it may return the position
 	// that it has reached.
 	//
-	// If Needs is nil, a pin stops every retention rule (holders.go).
+	// If Needs is nil, a pin stops every retention rule (retention_holders.go).
 	Needs func(v *View, pin Pin, q log.Query) (event.Position, error)
 	// Owner returns the object, such as a subscription, that uses the given pin to keep retention from deleting events.
 	Owner func(v *View, pin Pin) (Owner, error)
@@ -66,14 +66,14 @@ type StateMachine struct {
 	Lose func(tx *Tx, d Deletion, l Loss) error
 	// RecordsLosses is the kind of object whose losses the machine stores with Tx.RecordLoss, or empty.
 	RecordsLosses Object
-	// Leftovers and Quotes help an erasure to find copies of deleted data; see leftovers.go. Leftovers finds the rows
+	// Leftovers and Quotes help an erasure to find copies of deleted data; see erase.go. Leftovers finds the rows
 	// that still contain such data. Quotes reports whether an encoded edri.v1.OpResult contains data that the machine
 	// stores. Apply calls Quotes.
 	Leftovers func(v *View, erasure event.Position) ([]Leftover, error)
 	Quotes    func(result []byte) bool
 	// Dependents returns operations that purge related events when a stream is purged up to a position.
 	Dependents func(v *View, stream string, through event.Position) ([]Leftover, error)
-	// Rules returns the current validation rules for events, see refusal.go. At most one machine may set it.
+	// Rules returns the current validation rules for events, see event_rules.go. At most one machine may set it.
 	Rules func() EventRules
 	// Admit checks an operation on the leader, before the operation enters the Raft log. Admits reports which
 	// operations need that check. See admit.go.

@@ -226,7 +226,7 @@ type Commit struct {
 	// the session yet.
 	Unseen bool `protobuf:"varint,19,opt,name=unseen,proto3" json:"unseen,omitempty"`
 	// Set by the node where the commit enters, refused from clients: events that do not
-	// fit their types (core/refusal.go).
+	// fit their types (core/event_rules.go).
 	Refused       []byte `protobuf:"bytes,20,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1109,7 +1109,7 @@ type Op_DeleteProducer struct {
 
 type Op_CreateSubscription struct {
 	// 16-99 and 128-255 belong to the other state machines. Some of these are the cluster's own,
-	// and are refused from clients. So are all of 100-127 (core/internal.go).
+	// and are refused from clients. So are all of 100-127 (core/cluster_ops.go).
 	CreateSubscription *CreateSubscription `protobuf:"bytes,17,opt,name=create_subscription,json=createSubscription,proto3,oneof"`
 }
 

@@ -18,8 +18,8 @@ import (
 // storedLevelFiles are the other files that may use these names, each with the code of apply that needs them.
 var storedLevelFiles = map[string]string{
 	"core/access/ready_made_roles.go": "the levels of the ready-made roles, for setRole",
-	"core/event_ids.go":               "noteLastBeforeIDs, when an entry raises the level",
-	"core/holders.go":                 "stopsRules, for firstBlockingPin",
+	"core/ids.go":                     "noteLastBeforeIDs, when an entry raises the level",
+	"core/retention_holders.go":       "stopsRules, for firstBlockingPin",
 }
 
 func TestOnlyStoredDataHasTheLevelsUpToTheFloor(t *testing.T) {
@@ -79,15 +79,15 @@ func namesUpToFloor(t *testing.T) map[string]bool {
 	return names
 }
 
-// levelsOutsideApply returns the uses of the names, except in comparisons with core.Tx.Feature or with the level in
-// core.State.
+// levelsOutsideApply returns the uses of the names, except in comparisons with core.Tx.Feature or with the level that
+// core applies.
 func levelsOutsideApply(syntax ast.Node, names map[string]bool) (found []ast.Expr) {
 	ast.Inspect(syntax, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.BinaryExpr:
 			if n.Op.Precedence() == token.EQL.Precedence() { // a comparison
 				left := types.ExprString(n.X)
-				return !strings.HasSuffix(left, ".Feature()") && left != "c.meta.Feature"
+				return !strings.HasSuffix(left, ".Feature()") && left != "c.meta.Feature" && left != "meta.Feature"
 			}
 		case *ast.SelectorExpr:
 			if names[types.ExprString(n)] {

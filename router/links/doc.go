@@ -25,5 +25,5 @@
 //	'l' name         -> see link.go
 //	'm' name 0 way   -> mark, 8 bytes
 //	'p' cluster id   -> name of the link with that cluster
-//	'y' name, 'z' name -> recorded losses, see core/losses_record.go
+//	'y' name, 'z' name -> recorded losses, see core/internal/lost/recorded.go
 package links

@@ -19,7 +19,7 @@ import "github.com/edri-io/edri/internal/format/wire"
 //	109 expect           1 name of a node, 2 server id that it replaces
 //	110 drop_streams     1 packed: names with their lengths, see core/own_streams.go
 //	111 erase            1 event that says so; or 2 padding of Raft's log, see core/erase.go
-//	112 set_rule         1 prefix of streams, 2 age, 3 prefix of types, see core/rules.go
+//	112 set_rule         1 prefix of streams, 2 age, 3 prefix of types, see core/retention_rules.go
 //	113 pass_rules       1 packed: prefix of streams and of types with their lengths,
 //	                     age, position of the last event that goes, …
 //	114 archive_row      1 key, 2 row; an empty row deletes, see package archived

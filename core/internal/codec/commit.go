@@ -166,7 +166,8 @@ func (c *Commit) decodeField(f *wire.Fields) {
 	}
 }
 
-// DecodeSealed decodes a commit from a Raft entry, including the fields that the receiving node has added (see core.Seal).
+// DecodeSealed decodes a commit from a Raft entry, including the fields that the receiving node has added (see
+// core.Seal).
 // Nodes of this version always add these fields, and send only commits that pass core.CheckCommit.
 func DecodeSealed(m *Commit, b []byte) error {
 	if _, err := m.Decode(b, math.MaxInt); err != nil {

@@ -112,7 +112,8 @@ type Lost struct {
 	Positions Ranges
 }
 
-// Within returns the part of the loss that lies in [from, to]. If that cuts an inexact range, the count may be too high.
+// Within returns the part of the loss that lies in [from, to]. If that cuts an inexact range, the count may be too
+// high.
 func (l Lost) Within(from, to event.Position) Lost {
 	l.Positions = l.Positions.Within(from, to)
 	l.Events = min(l.Events, l.Positions.Size())

@@ -43,15 +43,16 @@ var Lists = [...]byte{Alarming, Quiet}
 // Recorded says that a subscription or link will never get some events.
 type Recorded struct {
 	Lost
-	// Reader is the id of the subscription, which tells it from earlier subscriptions with its name. It is 0 for a link.
+	// Reader is the id of the subscription, which tells it from earlier subscriptions with its name. It is 0 for a
+	// link.
 	Reader uint64
 	By     Cause
 	Dead   bool // the events were dead letters
 	// Alarm is true if the loss raises an alarm. That is decided once, so that a later change of the settings cannot
 	// hide the loss.
 	Alarm bool
-	// Number comes from core.Tx.Incarnation. A loss that grows gets a new number, so that a person who has seen only its
-	// first part cannot dismiss it.
+	// Number comes from core.Tx.Incarnation. A loss that grows gets a new number, so that a person who has seen only
+	// its first part cannot dismiss it.
 	Number uint64
 	// Stamp is when the latest of the events was lost, in nanoseconds since 1970.
 	Stamp int64

@@ -90,8 +90,8 @@ func DecodeMeta(b []byte) (Meta, error) {
 }
 
 // Checkpoint is a hash of the state, which nodes compare to detect that their states differ. Index is a multiple of
-// core.Config.HashInterval. Hash was taken after the first applied Raft entry at or above Index. For the same Index, all
-// nodes must have the same Hash.
+// core.Config.HashInterval. Hash was taken after the first applied Raft entry at or above Index. For the same Index,
+// all nodes must have the same Hash.
 type Checkpoint struct {
 	Index, Hash uint64
 }

@@ -2,7 +2,7 @@
 // which has no message for those that only nodes propose. A number never gets another meaning.
 package ops
 
-// Of package core. From 100 to 127 they are the cluster's own, see core/internal.go.
+// Of package core. From 100 to 127 they are the cluster's own, see core/cluster_ops.go.
 const (
 	Append         = 1
 	OpenSession    = 2

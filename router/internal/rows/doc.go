@@ -29,5 +29,5 @@
 //	'm'                                  number of subscriptions with a target
 //	'k' hash of principal and key        idempotency key: position of its first commit, digest
 //	'c'                                  number of idempotency keys
-//	'y' name, 'z' name                   recorded losses, see core/losses_record.go
+//	'y' name, 'z' name                   recorded losses, see core/internal/lost/recorded.go
 package rows

@@ -94,3 +94,62 @@ func (c *applier) runRestoreHooks() error {
 	}
 	return nil
 }
+
+// lineageKey is the key of the cluster's epochs in the table meta. There is no row before the first restore.
+var lineageKey = []byte("lineage")
+
+// Lineage returns the cluster's id and its epochs.
+func (v *View) Lineage() (origin.Lineage, error) {
+	row, err := v.state.Get(v.tables.Meta, lineageKey)
+	return lineageOf(row, v.Epoch, err)
+}
+
+// Lineage returns the cluster's id and its epochs.
+func (t *Tx) Lineage() (origin.Lineage, error) {
+	row, err := t.tx.Get(t.applier.tables.Meta, lineageKey)
+	return lineageOf(row, t.applier.meta.Epoch, err)
+}
+
+func lineageOf(row []byte, epoch event.Epoch, err error) (origin.Lineage, error) {
+	if err != nil {
+		return nil, fmt.Errorf("read lineage: %w", err)
+	}
+	l, err := origin.ParseLineage(row)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", rows.ErrCorrupt, err)
+	}
+	if l.Current() != epoch {
+		// If the row lists only other epochs, the state was restored by a version of edri without links. That version
+		// did not record where the new epoch began, so the cluster counts as a new cluster.
+		return origin.Lineage{{Epoch: epoch}}, nil
+	}
+	return l, nil
+}
+
+// branch adds a new epoch to the stored list of the cluster's epochs. The epoch begins after the journal's last event.
+func (c *applier) branch(epoch event.Epoch) error {
+	l, err := (&Tx{applier: c, tx: c.tx}).Lineage()
+	if err == nil {
+		c.table(c.tables.Meta).Put(lineageKey, append(l, origin.Branch{Epoch: epoch, After: c.meta.Mark.Last}).Append(nil))
+	}
+	return err
+}
+
+// Paused reports whether the state was restored and has not been resumed yet. The result includes changes that are
+// applied but not yet visible to readers. Any goroutine may call it.
+func (c *State) Paused() bool { return c.applier.paused.Load() }
+
+// pause sets or clears SettingPaused in a restored state.
+func (c *applier) pause(paused bool) {
+	if !paused {
+		c.table(c.tables.Settings).Delete([]byte(SettingPaused))
+		return
+	}
+	c.table(c.tables.Settings).Put([]byte(SettingPaused), rows.BE8(1))
+}
+
+func (c *applier) loadPaused() error {
+	value, err := c.loadSetting(SettingPaused, 0)
+	c.paused.Store(value != 0)
+	return err
+}

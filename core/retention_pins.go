@@ -80,3 +80,21 @@ func (v *View) Pins(machine string, after Pin, below event.Position) iter.Seq2[P
 		}
 	}
 }
+
+// pinOf decodes the stored key of a pin, which protects events from retention. It also returns the state machine that
+// set the pin. The pin's name points into the key, and is not a copy.
+func (m *Mux) pinOf(key []byte) (*StateMachine, Pin, error) {
+	name, rest, ok := bytes.Cut(key[min(len(key), 8):], []byte{0})
+	if !ok {
+		return nil, Pin{}, fmt.Errorf("%w: a pin's key is %x", rows.ErrCorrupt, key)
+	}
+	pin := Pin{Position: event.Position(rows.Uint64(key)), Name: rest}
+	if m == nil {
+		return nil, pin, nil
+	}
+	i, ok := m.byName[string(name)]
+	if !ok {
+		return nil, pin, nil
+	}
+	return &m.machines[i], pin, nil
+}

@@ -1,15 +1,11 @@
-package core
+package codec
 
 import (
 	"encoding/binary"
 	"fmt"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/feature"
 )
-
-// FeatureLevel is the highest feature level that this binary supports.
-const FeatureLevel uint32 = feature.Newest
 
 const (
 	entryVersion     = 1
@@ -68,7 +64,8 @@ func AppendEntryHeader(dst []byte, h EntryHeader, n int) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(n))
 }
 
-// AppendCommit appends one encoded commit, with its length, to the Raft entry in dst. The commit must have its Seal.
+// AppendCommit appends one encoded commit, with its length, to the Raft entry in dst. The commit must have its
+// core.Seal.
 func AppendCommit(dst, commit []byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(commit)))
 	return append(dst, commit...)
@@ -95,7 +92,7 @@ func DecodeEntry(b []byte) (Entry, error) {
 	}
 	walk := e
 	for range e.commits {
-		if _, ok := walk.next(); !ok {
+		if _, ok := walk.Next(); !ok {
 			return Entry{}, fmt.Errorf("%w: a commit is cut off", ErrUndecodable)
 		}
 	}
@@ -112,14 +109,14 @@ func (e Entry) Len() int { return e.commits }
 func (e Entry) Commits() [][]byte {
 	list := make([][]byte, 0, min(e.commits, len(e.rest)))
 	for range e.commits {
-		c, _ := e.next()
+		c, _ := e.Next()
 		list = append(list, c)
 	}
 	return list
 }
 
-// next takes the next commit off the entry.
-func (e *Entry) next() (c []byte, ok bool) {
+// Next takes the next commit off the entry.
+func (e *Entry) Next() (c []byte, ok bool) {
 	c, e.rest, ok = CutCommit(e.rest)
 	return c, ok
 }

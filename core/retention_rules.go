@@ -15,7 +15,7 @@ import (
 )
 
 // A retention rule deletes the events of some streams or types when they reach an age. The leader decides up to which
-// position each rule deletes (rules_due.go).
+// position each rule deletes (retention_holders.go).
 //
 // The events stay deleted if the rule is unset. For that purpose the rule's row remains, with an age of 0, until the
 // retention of the whole journal has reached these events.
@@ -150,9 +150,9 @@ func passRulesBody(rules []Rule) []byte {
 
 // passRules makes each listed retention rule delete its events up to a new position. That position never decreases.
 //
-// passRules trusts the leader's check that the events are old enough and no longer needed (holders.go). Some state
-// machines cannot report which events they need. So passRules also stops at the positions that these machines protect
-// with Tx.Pin.
+// passRules trusts the leader's check that the events are old enough and no longer needed (retention_holders.go). Some
+// state machines cannot report which events they need. So passRules also stops at the positions that these machines
+// protect with Tx.Pin.
 func (c *applier) passRules(list, losses []byte) error {
 	var steps []Deletion
 	r := wire.ReadRow(list)

@@ -20,3 +20,17 @@ func AddCheckpoint(kept []Checkpoint, newest Checkpoint) []Checkpoint {
 // Checkpoints returns the recently saved hashes of the state, oldest first, for comparison with other nodes. Any
 // goroutine may call it.
 func (c *State) Checkpoints() []Checkpoint { return *c.applier.checkpoints.Load() }
+
+// advance finishes the hash of a Raft entry's effects, and records the entry as applied.
+func (c *applier) advance(index, term uint64) {
+	m := &c.meta
+	m.Floor = c.recent.Floor()
+	m.Hash = c.hash.End(index, term, m, c.results, c.recent.OfEntry())
+	if at := index / c.hashInterval * c.hashInterval; at > m.Checkpoint.Index {
+		m.Checkpoint = Checkpoint{Index: at, Hash: m.Hash}
+		kept := AddCheckpoint(*c.checkpoints.Load(), m.Checkpoint)
+		c.checkpoints.Store(&kept)
+	}
+	m.Index, m.Term = index, term
+	c.changed = true
+}
