@@ -1,19 +1,12 @@
 package managers
 
-import "github.com/edri-io/edri/event"
+import (
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/effect"
+)
 
 // StreamCheck is a condition on a stream to which the effects need not append.
-type StreamCheck struct {
-	Stream string
-	// Expected is as in Append, but must not be event.ExpectAny.
-	Expected event.Expected
-}
-
-// CheckStream lets the effects be committed only if a stream is as expected before any of them.
-// Otherwise the attempt fails, as it does for Append.Expected. It needs the right to read the stream.
-func (e *Effects) CheckStream(stream string, expected event.Expected) {
-	addEffect(&e.Checks, StreamCheck{Stream: stream, Expected: expected})
-}
+type StreamCheck = effect.StreamCheck
 
 // check adds a worker's item with checkOnly to the effects.
 func (w *workerAppend) check(e *Effects) error {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/effect"
 	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 )
 
@@ -165,42 +166,7 @@ type Settlement struct {
 
 // Effects are the changes of a handler, all in one commit with the acknowledgement.
 // Several goroutines may call the methods at once. Direct use of the fields is not synchronized.
-type Effects struct {
-	// Checks must hold before the other effects.
-	Checks []StreamCheck
-	// Cancels take back delayed events, before the appends.
-	Cancels []DelayedID
-	Appends []Append
-	// Keys are changed in their order, after the appends.
-	Keys []KeyChange
-	// Runs are started and signaled in their order, after the keys.
-	Runs []RunChange
-	// Response answers the delivered request; nil: no answer. If the event is not a request, a
-	// response makes the manager move it to the dead letters.
-	Response *event.Event
-
-	err error  // why Emit or Respond could not make an event
-	ops []byte // an SDK's encoded operations, instead of the other effects
-}
+type Effects = effect.Effects
 
 // Append appends an event.
-type Append struct {
-	Stream string // empty: the event's subject, else its source
-	// Expected is the condition on the stream's revision. The zero value requires that the stream
-	// does not exist. Use event.ExpectAny for no condition.
-	Expected event.Expected
-	Event    event.Event
-	// At delays the append until then; zero: no delay. Expected must be event.ExpectAny.
-	At time.Time
-	// Delay, if positive, replaces At with a time after the commit, by the cluster's clock.
-	Delay time.Duration
-	// IDPerTime makes each due time of a delayed event another event, which is appended with the id ID@TIME. A client
-	// sets it if the program has chosen the id.
-	IDPerTime bool
-	// GeneratedID says that edri has derived the id from the handler's work. If that work is repeated, its delayed
-	// event must stay a duplicate, although its due time differs.
-	GeneratedID bool
-	// FailIfDuplicate refuses the commit with the error exists if the event is a duplicate. A workflow worker sets it if the
-	// step has chosen the id, and has other changes that a repeat would apply again.
-	FailIfDuplicate bool
-}
+type Append = effect.Append

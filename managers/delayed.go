@@ -4,22 +4,11 @@ import (
 	"cmp"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/effect"
 )
 
 // DelayedID names the delayed events with a source and id.
-type DelayedID struct {
-	Source string // empty: the source of the handler's or step's own events
-	ID     string
-}
-
-// CancelLater takes back the delayed events with a source and id; see DelayedID. It is no error if none waits. It
-// applies before the appends, so the same effects can schedule the event again.
-func (e *Effects) CancelLater(source, id string) {
-	addEffect(&e.Cancels, DelayedID{Source: source, ID: id})
-}
-
-// IsDelayed reports whether the event has a due time.
-func (a Append) IsDelayed() bool { return !a.At.IsZero() || a.Delay > 0 }
+type DelayedID = effect.DelayedID
 
 // completeCancels gives cancellations their default source.
 func (o origin) completeCancels(list []DelayedID) (done []DelayedID, _ error) {

@@ -34,7 +34,7 @@ func TestDelayedEffectsGetTheirDefaults(t *testing.T) {
 		if !got.Appends[0].GeneratedID || got.Appends[1].GeneratedID {
 			t.Errorf("got %+v, want only the first id to count as generated", got.Appends)
 		}
-		if want := []DelayedID{{"/own", "a"}, {"/other", "b"}}; !slices.Equal(got.Cancels, want) {
+		if want := []DelayedID{{Source: "/own", ID: "a"}, {Source: "/other", ID: "b"}}; !slices.Equal(got.Cancels, want) {
 			t.Errorf("got %v, want %v", got.Cancels, want)
 		}
 	}

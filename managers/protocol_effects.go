@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/effect"
 )
 
 // effects returns the effects of an ack. Its events need neither specversion, id nor
@@ -32,7 +33,7 @@ func (a *workerAck) effects(o origin) (Effects, error) {
 			return e, fmt.Errorf("response: %w", err)
 		}
 		if a.HTTP != nil {
-			a.HTTP.addTo(&decoded)
+			effect.AddReply(&decoded, a.HTTP)
 		}
 		e.Response = &decoded
 	}

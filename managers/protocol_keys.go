@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/nobucket"
+	"github.com/edri-io/edri/internal/format/effect"
 )
 
 const (
@@ -128,7 +129,7 @@ func (w *workerPut) change() (KeyChange, error) {
 		return c, nil
 	}
 	c.Value = bytes.Clone(w.Value)
-	c.ContentType = cmp.Or(c.ContentType, contentJSON)
+	c.ContentType = cmp.Or(c.ContentType, effect.ContentJSON)
 	return c, nil
 }
 
@@ -150,7 +151,7 @@ func (x expectedJSON) revision() (*event.Position, error) {
 
 func isJSONType(contentType string) bool {
 	t, _, err := mime.ParseMediaType(contentType)
-	return err == nil && (t == contentJSON || strings.HasSuffix(t, "+json"))
+	return err == nil && (t == effect.ContentJSON || strings.HasSuffix(t, "+json"))
 }
 
 // read answers a get.

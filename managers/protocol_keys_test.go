@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/nobucket"
+	"github.com/edri-io/edri/internal/format/effect"
 )
 
 func TestKeysOfAnAck(t *testing.T) {
@@ -24,8 +25,8 @@ func TestKeysOfAnAck(t *testing.T) {
 	}
 	for i, want := range []KeyChange{
 		{Key: "text", Value: []byte("x")},
-		{Key: "quoted", Value: []byte(`"x"`), ContentType: contentJSON},
-		{Key: "json", Value: []byte("[1, 2]"), ContentType: contentJSON, TTL: NoTTL},
+		{Key: "quoted", Value: []byte(`"x"`), ContentType: effect.ContentJSON},
+		{Key: "json", Value: []byte("[1, 2]"), ContentType: effect.ContentJSON, TTL: NoTTL},
 		{Bucket: "b", Key: "bytes", Value: []byte{0xff}, TTL: 1500 * time.Millisecond},
 		{Key: "text", Delete: true},
 	} {

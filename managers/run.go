@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/effect"
 	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 )
 
@@ -233,8 +234,8 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 	began := time.Now()
 	ctx = context.WithValue(ctx, deliveryKey{}, &d)
 	effects, err := r.call(ctx, &d)
-	if effects.ops != nil {
-		return Settlement{Verb: Ack, InNode: nodeconsumer.Commit(effects.ops)}
+	if ops := effect.EncodedOps(&effects); ops != nil {
+		return Settlement{Verb: Ack, InNode: nodeconsumer.Commit(ops)}
 	}
 	if err == nil {
 		effects, err = origin{source: r.cfg.Source, delivery: &d}.complete(effects)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/effect"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
@@ -201,7 +202,7 @@ func (i *instance) deliverOnSocket(ctx context.Context, d *Delivery) (Effects, e
 		return Effects{}, errors.New("the ack has ops and other effects; give only one of the two")
 	}
 	ops, err := socket.EncodeOps(withEventKey(a.ack.Ops, d))
-	return Effects{ops: ops}, err
+	return effect.Encoded(ops), err
 }
 
 // withEventKey corrects the default ids of the events in an SDK's operations, which the SDK has made of the effect id.

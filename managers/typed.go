@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/effect"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -83,8 +84,8 @@ func EffectsFrom(ctx context.Context) *Effects {
 // the Go type of n. For a workflow's step, e is workflows.Effects(ctx).
 func EmitEvent[T any](e *Effects, stream string, n schema.Notification[T], data T) {
 	made, err := n.Event(data)
-	if err != nil && e.err == nil {
-		e.err = err
+	if err != nil {
+		effect.Fail(e, err)
 	}
 	e.Appends = append(e.Appends, Append{Stream: stream, Expected: event.ExpectAny, Event: made})
 }
@@ -118,6 +119,6 @@ func answerOf(err error) (e Effects, _ error) {
 		return e, err
 	}
 	e.Respond(p)
-	e.Response.DataContentType = contentProblem
+	e.Response.DataContentType = effect.ContentProblem
 	return e, nil
 }
