@@ -4,16 +4,15 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"os"
 
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/tunnelstream"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/defaults"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/workflows"
 )
 
 var (
@@ -48,7 +47,7 @@ func New(cfg Config) (*Client, error) {
 		Addresses:       cfg.addresses(),
 		HTTPClient:      cfg.HTTPClient,
 		OwnHTTP:         ownHTTP,
-		Checking:        os.Getenv(workflows.CheckEnv) != "",
+		Checking:        checking.On(),
 		AllowOlderNodes: cfg.AllowOlderNodes,
 		GiveUpAfter:     cfg.GiveUpAfter,
 		Logger:          cfg.Logger,

@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/internal/format/spans"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (

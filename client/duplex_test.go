@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // streamUses has a call for each two-way procedure that waits for a frame until ctx ends. Deliver owes
@@ -38,7 +38,7 @@ var streamUses = map[string]struct {
 		_, _ = c.RunWaiter().Wait(ctx, RunID{ID: "r"})
 	}},
 	rpcnames.WorkflowsWorkProcedure: {true, func(ctx context.Context, c *Client) {
-		if s, err := c.Work(ctx, workflows.Worker{}); err == nil {
+		if s, err := c.Work(ctx, run.Worker{}); err == nil {
 			_, _ = s.Receive()
 		}
 	}},

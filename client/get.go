@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 type recordedFrame = wire.Frame[edriv1.RecordedEvent]

@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 const (
@@ -79,7 +79,7 @@ type RunCounts struct {
 // RunCount is how many runs of a workflow have one status.
 type RunCount struct {
 	Type   string
-	Status workflows.Status
+	Status run.Status
 	Paused bool // paused runs have the status running, but are counted separately
 	Runs   uint64
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/managers"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 // NoTTL means that a key never expires, even if its bucket has a TTL.

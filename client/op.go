@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/client/internal/encode"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/managers"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 // Op is one operation of a commit.

@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 const (
@@ -18,20 +18,20 @@ const (
 
 // SetQueue creates a queue, or changes its limits. A value of 0 leaves a limit unchanged, and workflows.NoLimit
 // removes it. Runs and steps that the queue has already admitted continue, even if they exceed a lowered limit.
-func (c *Client) SetQueue(ctx context.Context, name string, limits workflows.Limits) error {
+func (c *Client) SetQueue(ctx context.Context, name string, limits run.Limits) error {
 	_, err := c.commitOne(ctx, keyOp(ops.SetQueue, &edriv1.SetQueue{Name: name, Limits: runwire.LimitsMessage(limits)}))
 	return err
 }
 
 // SetQueueKey is like SetQueue, but sets the limits for one key within the queue, such as one tenant.
-func (c *Client) SetQueueKey(ctx context.Context, name, key string, limits workflows.KeyLimits) error {
+func (c *Client) SetQueueKey(ctx context.Context, name, key string, limits run.KeyLimits) error {
 	_, err := c.commitOne(ctx, keyOp(ops.SetQueue, &edriv1.SetQueue{Name: name, Key: key, KeyLimits: runwire.KeyLimitsMessage(limits)}))
 	return err
 }
 
 // DeclareQueue applies the limits that the code gives a queue, except for the limits that SetQueue has set. A worker
 // calls it when it starts.
-func (c *Client) DeclareQueue(ctx context.Context, q *workflows.Queue) error {
+func (c *Client) DeclareQueue(ctx context.Context, q *run.Queue) error {
 	_, err := c.commitOne(ctx, keyOp(ops.DeclareQueue, &edriv1.DeclaredQueue{Name: q.Name(), Limits: runwire.LimitsMessage(q.Limits())}))
 	return err
 }
@@ -64,16 +64,16 @@ func (c *Client) DeleteQueue(ctx context.Context, name string) error {
 
 // Queue returns the status of a queue, with details for the given key. If key is empty, the status lists up to 20
 // keys with the most waiting work.
-func (c *Client) Queue(ctx context.Context, name, key string) (q workflows.QueueStatus, err error) {
+func (c *Client) Queue(ctx context.Context, name, key string) (q run.QueueStatus, err error) {
 	m, err := nodes.Invoke(ctx, c.cluster.Ask, queuesGet, &edriv1.GetQueueRequest{Name: name, Key: key})
 	if err != nil {
-		return workflows.QueueStatus{}, err
+		return run.QueueStatus{}, err
 	}
 	return runwire.QueueOf(m), nil
 }
 
 // Queues returns all queues in the order of their names, without their keys.
-func (c *Client) Queues(ctx context.Context) (list []workflows.QueueStatus, err error) {
+func (c *Client) Queues(ctx context.Context) (list []run.QueueStatus, err error) {
 	response, err := nodes.Invoke(ctx, c.cluster.Ask, queuesList, new(edriv1.ListQueuesRequest))
 	for _, m := range response.GetQueues() {
 		list = append(list, runwire.QueueOf(m))

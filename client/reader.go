@@ -19,7 +19,7 @@ import (
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 type responseFrame = wire.Frame[edriv1.ReadResponse]

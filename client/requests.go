@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/internal/format/spans"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (

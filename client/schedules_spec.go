@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Overlap is the policy for a schedule that fires while its previous request or run has not ended.
@@ -125,7 +125,7 @@ type ScheduleSpec struct {
 type ScheduleAction struct {
 	// Start, if not nil, starts a run; leave the other fields empty. The default ID of the run consists of the
 	// schedule's name and the id of this execution of the schedule.
-	Start *workflows.Start
+	Start *run.Start
 	// Keys, if not nil, is a transaction that changes keys; leave the other fields empty.
 	Keys *KeyTxn
 	// Stream is the stream of the event, with the same default as in Client.Append.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 // placeholder temporarily fills the empty id and source of a schedule's event, so that the event passes validation.

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 const inspectStory nodes.Unary[edriv1.StoryRequest, edriv1.StoryResponse] = rpcnames.InspectStoryProcedure
@@ -49,7 +49,7 @@ type StoryEvent struct {
 	Run, Workflow, Name string
 	// These fields are set for a run's first event. RunStatus is the run's current status, unless the cluster has
 	// deleted the run. ScheduledFor is the scheduled time, if a schedule started the run.
-	RunStatus    workflows.Status
+	RunStatus    run.Status
 	RunPaused    bool
 	ScheduledFor time.Time
 	// RunError is the error with which the run ended, or the fault in the workflow's code that has paused the run.

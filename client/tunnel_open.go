@@ -18,10 +18,10 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/schema"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/defaults"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/workflows"
 )
 
 func TestUnknownDefaultsAreRefused(t *testing.T) {
@@ -32,7 +32,7 @@ func TestCallsFailUntilTheNodesAreUpgraded(t *testing.T) {
 		"Call":      func() (any, error) { return c.Call(ctx, "s", testEvent("3"), CallOptions{}) },
 		"Epoch":     func() (any, error) { return c.Epoch(ctx) },
 		"ReadKey":   func() (any, error) { return c.ReadKey(ctx, "b", "k") },
-		"Work":      func() (any, error) { return c.Work(ctx, workflows.Worker{}) },
+		"Work":      func() (any, error) { return c.Work(ctx, run.Worker{}) },
 		"Subscribe": func() (any, error) { return nil, c.Subscribe(ctx, event.Subscription{Name: "s"}, managers.Start{}) },
 		"Consume":   func() (any, error) { return nil, c.Consume(ctx, "s", managers.Consumer{}) },
 		"Read": func() (any, error) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 func TestAClosedClientConnectsNoWorker(t *testing.T) {
@@ -14,7 +14,7 @@ func TestAClosedClientConnectsNoWorker(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	_, err := c.Work(testContext(t), workflows.Worker{Name: "w"})
+	_, err := c.Work(testContext(t), run.Worker{Name: "w"})
 	if !errors.Is(err, ErrClosed) || event.CodeOf(err) != event.CodeUnavailable {
 		t.Errorf("got %v, want unavailable with ErrClosed in it", err)
 	}

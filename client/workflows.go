@@ -16,8 +16,8 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 const (
@@ -28,17 +28,12 @@ const (
 	workflowsWait            nodes.Unary[edriv1.WaitRunRequest, edriv1.RunOutcome]                  = rpcnames.WorkflowsWaitProcedure
 )
 
-var (
-	_ workflows.Cluster = (*Client)(nil)
-	_ workflows.Client  = (*Client)(nil)
-)
-
 // RunID identifies a run by its ID and its number. The number 0 means the latest run with that ID.
-type RunID = workflows.RunID
+type RunID = run.RunID
 
 // StartRunOp returns the operation that starts a run. Operations on runs can be part of any commit, together with
 // appends. Unlike with StartRun, s.ID must be set.
-func StartRunOp(s workflows.Start) Op {
+func StartRunOp(s run.Start) Op {
 	m, err := runwire.StartMessage(s)
 	if err != nil {
 		return Op{err: err}
@@ -52,7 +47,7 @@ func StartRunOp(s workflows.Start) Op {
 }
 
 // SignalRunOp returns the operation that sends a run a signal.
-func SignalRunOp(run RunID, s workflows.Signal) Op {
+func SignalRunOp(run RunID, s run.Signal) Op {
 	if err := lossless.Refusal(s.Input); err != nil {
 		return Op{err: err}
 	}
@@ -65,7 +60,7 @@ func follows(run RunID) bool { return run.Number != 0 }
 // StartRun starts a run and returns its ID and number. It takes effect once, even if the client must resend it. A start
 // without an ID gets a new one. The boolean result is true if this call started the run, and false if the run existed
 // already.
-func (c *Client) StartRun(ctx context.Context, s workflows.Start) (run RunID, byThis bool, err error) {
+func (c *Client) StartRun(ctx context.Context, s run.Start) (run RunID, byThis bool, err error) {
 	if s.ID == "" {
 		s.ID = ids.DefaultRunID(s.Cause, uuid.NewV7().String())
 	}
@@ -82,7 +77,7 @@ func (c *Client) commitOne(ctx context.Context, op Op) (OpResult, error) {
 }
 
 // SignalRun sends a signal to a run. The run gets it once, even if the client must resend it.
-func (c *Client) SignalRun(ctx context.Context, run RunID, s workflows.Signal) error {
+func (c *Client) SignalRun(ctx context.Context, run RunID, s run.Signal) error {
 	_, err := c.commitOne(ctx, SignalRunOp(run, s))
 	return err
 }
@@ -123,12 +118,12 @@ func (c *Client) RetryRun(ctx context.Context, run RunID, note string) error {
 
 // RetryRunRepeating is like RetryRun, but may repeat the listed at-most-once steps. Name the steps as in
 // RunRetry.Repeat.
-func (c *Client) RetryRunRepeating(ctx context.Context, run RunID, repeat []string, note string) error {
-	r, err := c.Run(ctx, run, Linearizable)
+func (c *Client) RetryRunRepeating(ctx context.Context, id RunID, repeat []string, note string) error {
+	r, err := c.Run(ctx, id, Linearizable)
 	if err != nil {
 		return err
 	}
-	if r.Status != workflows.Running {
+	if r.Status != run.Running {
 		return event.Errorf(event.CodeRunEnded, "run %s/%d has ended: %s", r.ID, r.Number, r.Status)
 	}
 	_, err = c.RetryFailedRunWith(ctx, r.RunID, RunRetry{Note: note, Repeat: repeat})
@@ -206,7 +201,7 @@ func answerOf(result, failure string) ([]byte, error) {
 }
 
 // Define implements workflows.Cluster.
-func (c *Client) Define(ctx context.Context, d workflows.Definition) error {
+func (c *Client) Define(ctx context.Context, d run.Definition) error {
 	return runwire.Define(d, func(m *edriv1.DefineWorkflow) (kept bool, err error) {
 		response, err := nodes.Invoke(ctx, c.cluster.Repeat, workflowsDefine, m)
 		return response.GetKeptQueue() != "", err
@@ -214,20 +209,20 @@ func (c *Client) Define(ctx context.Context, d workflows.Definition) error {
 }
 
 // Definitions returns the workflows that are known, in the order of their names.
-func (c *Client) Definitions(ctx context.Context) ([]workflows.Definition, error) {
+func (c *Client) Definitions(ctx context.Context) ([]run.Definition, error) {
 	response, err := nodes.Invoke(ctx, c.cluster.Ask, workflowsListDefinitions, &edriv1.ListWorkflowsRequest{})
 	if err != nil {
 		return nil, err
 	}
-	var list []workflows.Definition
+	var list []run.Definition
 	for _, m := range response.Workflows {
-		d := workflows.Definition{
+		d := run.Definition{
 			Name: m.Name, Version: m.Version, Description: m.Description,
 			RetentionAge: time.Duration(m.RetentionAge), RetentionCount: m.RetentionCount,
-			Attributes: map[string]workflows.AttributeType{},
+			Attributes: map[string]run.AttributeType{},
 		}
 		if q := m.Queue; q.GetName() != "" {
-			d.Queue = workflows.QueueStatus{Name: q.Name, Limits: runwire.LimitsOf(q.Limits)}.Queue()
+			d.Queue = run.QueueStatus{Name: q.Name, Limits: runwire.LimitsOf(q.Limits)}.Queue()
 			d.KeyAttribute = m.KeyAttribute
 		}
 		for _, a := range m.Attributes {
@@ -239,13 +234,13 @@ func (c *Client) Definitions(ctx context.Context) ([]workflows.Definition, error
 }
 
 // History implements workflows.Cluster.
-func (c *Client) History(ctx context.Context, run string, ranges []workflows.Range) iter.Seq2[event.Recorded, error] {
+func (c *Client) History(ctx context.Context, id string, ranges []run.Range) iter.Seq2[event.Recorded, error] {
 	return func(yield func(event.Recorded, error) bool) {
 		if len(ranges) == 0 {
 			return
 		}
 		rest := ranges
-		q := Query{Stream: workflows.HistoryStream(run), From: ranges[0].Since, Consistency: Linearizable}
+		q := Query{Stream: run.HistoryStream(id), From: ranges[0].Since, Consistency: Linearizable}
 		for e, err := range c.Read(ctx, q) {
 			if err != nil {
 				yield(event.Recorded{}, err)
@@ -265,7 +260,7 @@ func (c *Client) History(ctx context.Context, run string, ranges []workflows.Ran
 			}
 		}
 		if len(rest) > 0 {
-			yield(event.Recorded{}, event.Errorf(event.CodeUnavailable, "the history of run %s is incomplete, or the caller lacks the right to read its workflow", run))
+			yield(event.Recorded{}, event.Errorf(event.CodeUnavailable, "the history of run %s is incomplete, or the caller lacks the right to read its workflow", id))
 		}
 	}
 }
@@ -281,7 +276,7 @@ type Completion struct {
 	// Result is JSON of the type that the step returns. If it is nil, the code gets Err as the
 	// step's error, without another attempt.
 	Result json.RawMessage
-	Err    *workflows.Error
+	Err    *run.Error
 	Note   string // the reason, for operators
 }
 

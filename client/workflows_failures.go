@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 const repairsListFailures nodes.Unary[edriv1.ListFailuresRequest, edriv1.ListFailuresResponse] = rpcnames.RepairsListFailuresProcedure
@@ -22,28 +22,28 @@ const repairsListFailures nodes.Unary[edriv1.ListFailuresRequest, edriv1.ListFai
 // If the run has left no unfinished work, starting it again with ReuseIfFailed also resolves the failure. So does
 // passing the error to the parent run, unless the parent has abandoned the run.
 type Failures struct {
-	Groups []FailureGroup           // the 100 largest groups, largest first
-	Counts []workflows.FailureCount // totals over all groups, including unlisted groups
+	Groups []FailureGroup     // the 100 largest groups, largest first
+	Counts []run.FailureCount // totals over all groups, including unlisted groups
 	// OtherErrors maps a group's ID to up to three more error messages, if the errors of its runs differ.
 	OtherErrors map[string][]string
 	// Steps maps a group's ID to the steps at which its runs have failed, the most frequent first. After many failures,
 	// or a change of the leader, the counts may need several calls to add up to the group's Runs.
-	Steps map[string][]workflows.FailedStep
+	Steps map[string][]run.FailedStep
 	// Complete is false while a new leader is still counting the failed runs. The counts are too low then.
 	Complete bool
 	// Repairs lists the last 20 bulk repairs of each workflow, the newest first. A bulk repair retries or dismisses
 	// many failed runs.
-	Repairs []workflows.BulkProgress
+	Repairs []run.BulkProgress
 	// Forgotten counts the failed runs that retention deleted before anybody resolved them. DismissForgottenFailures
 	// lowers the counts.
-	Forgotten []workflows.ForgottenFailures
+	Forgotten []run.ForgottenFailures
 }
 
 // FailureGroup summarizes the runs of one workflow that have the same failure state and the same cause of failure.
 type FailureGroup struct {
 	ID       string // the filter `failure_group = "ID"` lists its runs
 	Workflow string
-	State    workflows.FailureState
+	State    run.FailureState
 	Runs     uint64
 	// Unfinished describes the work that the Example run has left undone. It is empty if that run has not ended.
 	Unfinished string
@@ -57,28 +57,28 @@ type FailureGroup struct {
 func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error) {
 	m, err := nodes.Invoke(ctx, c.cluster.Ask, repairsListFailures, &edriv1.ListFailuresRequest{Workflow: workflow})
 	f := Failures{Complete: m.GetComplete()}
-	f.OtherErrors, f.Steps = map[string][]string{}, map[string][]workflows.FailedStep{}
+	f.OtherErrors, f.Steps = map[string][]string{}, map[string][]run.FailedStep{}
 	for _, g := range m.GetGroups() {
 		f.Groups = append(f.Groups, failureGroupOf(g))
 		f.OtherErrors[g.Id] = g.OtherErrors
 		for _, step := range g.Steps {
-			f.Steps[g.Id] = append(f.Steps[g.Id], workflows.FailedStep{Name: step.Name, Runs: step.Runs, Compensated: step.Compensated})
+			f.Steps[g.Id] = append(f.Steps[g.Id], run.FailedStep{Name: step.Name, Runs: step.Runs, Compensated: step.Compensated})
 		}
 	}
 	for _, n := range m.GetForgotten() {
-		f.Forgotten = append(f.Forgotten, workflows.ForgottenFailures{Workflow: n.Workflow, Runs: n.Runs, Last: timeOf(n.Time)})
+		f.Forgotten = append(f.Forgotten, run.ForgottenFailures{Workflow: n.Workflow, Runs: n.Runs, Last: timeOf(n.Time)})
 	}
 	for _, n := range m.GetCounts() {
-		f.Counts = append(f.Counts, workflows.FailureCount{Workflow: n.Workflow, State: workflows.FailureState(n.State), Runs: n.Runs, Alarmed: n.Alarmed})
+		f.Counts = append(f.Counts, run.FailureCount{Workflow: n.Workflow, State: run.FailureState(n.State), Runs: n.Runs, Alarmed: n.Alarmed})
 	}
 	for _, p := range m.GetRepairs() {
-		var skipped workflows.Skipped
+		var skipped run.Skipped
 		for _, s := range p.Skipped {
-			*skipped.Of(risksOf(s.Kind)) = workflows.SkippedRuns{Runs: s.Runs, ID: s.Id, Number: s.Number}
+			*skipped.Of(risksOf(s.Kind)) = run.SkippedRuns{Runs: s.Runs, ID: s.Id, Number: s.Number}
 		}
-		f.Repairs = append(f.Repairs, workflows.BulkProgress{
-			BulkRepair: workflows.BulkRepair{Workflow: p.Workflow, Group: p.Group, Dismiss: p.Dismiss, Accept: risksOf(p.Accept...), Cutoff: cutoffOf(p.Cutoff)},
-			Number:     p.Number, State: workflows.BulkState(p.State), Started: timeOf(p.Started), StartedBy: p.StartedBy, StoppedBy: p.StoppedBy,
+		f.Repairs = append(f.Repairs, run.BulkProgress{
+			BulkRepair: run.BulkRepair{Workflow: p.Workflow, Group: p.Group, Dismiss: p.Dismiss, Accept: risksOf(p.Accept...), Cutoff: cutoffOf(p.Cutoff)},
+			Number:     p.Number, State: run.BulkState(p.State), Started: timeOf(p.Started), StartedBy: p.StartedBy, StoppedBy: p.StoppedBy,
 			Total: p.Total, Left: p.Left, Refused: p.Refused, RefusedID: p.RefusedId, RefusedNumber: p.RefusedNumber, Skipped: skipped,
 		})
 	}
@@ -87,7 +87,7 @@ func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error
 
 func failureGroupOf(m *edriv1.FailureGroup) FailureGroup {
 	return FailureGroup{
-		ID: m.Id, Workflow: m.Workflow, State: workflows.FailureState(m.State), Runs: m.Runs, Unfinished: describeUnfinished(m.Unfinished),
+		ID: m.Id, Workflow: m.Workflow, State: run.FailureState(m.State), Runs: m.Runs, Unfinished: describeUnfinished(m.Unfinished),
 		Example: RunID{ID: m.ExampleId, Number: m.ExampleNumber}, Error: m.Error, Step: m.Step, Time: timeOf(m.Time),
 	}
 }
@@ -115,9 +115,9 @@ func (c *Client) warnOfStarts(results []OpResult) {
 	}
 }
 
-func unfinishedOf(messages []*edriv1.UnfinishedWork) (list []workflows.Unfinished) {
+func unfinishedOf(messages []*edriv1.UnfinishedWork) (list []run.Unfinished) {
 	for _, m := range messages {
-		list = append(list, workflows.Unfinished{Kind: m.Kind, Name: m.Name, Count: m.Count})
+		list = append(list, run.Unfinished{Kind: m.Kind, Name: m.Name, Count: m.Count})
 	}
 	return list
 }
@@ -132,22 +132,22 @@ func describeUnfinished(messages []*edriv1.UnfinishedWork) string {
 
 // PreviewBulkRepair tells what StartBulkRepair would do, and changes nothing. To repair only the previewed runs, give
 // the repair the preview's Cutoff.
-func (c *Client) PreviewBulkRepair(ctx context.Context, b workflows.BulkRepair) (workflows.BulkPreview, error) {
+func (c *Client) PreviewBulkRepair(ctx context.Context, b run.BulkRepair) (run.BulkPreview, error) {
 	answer, err := nodes.Invoke(ctx, c.cluster.Ask, repairsPreview, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Bulk{Bulk: bulkMessage(b, "")}})
 	m := answer.GetBulk()
-	p := workflows.BulkPreview{
+	p := run.BulkPreview{
 		Runs: m.GetRuns(), Cutoff: cutoffOf(m.GetCutoff()), Unfinished: unfinishedOf(m.GetUnfinished()),
 		Checked: m.GetChecked(), Continuing: m.GetContinuing(), StartingOver: m.GetStartingOver(), Refused: m.GetRefused(), Refusal: m.GetRefusal(),
 		Skipped: m.GetSkipped(), Compensated: m.GetCompensated(), Compensations: m.GetCompensations(), Pausing: m.GetPausing(), Unchecked: m.GetUnchecked(),
 	}
 	for _, pause := range m.GetPauses() {
-		p.Pauses = append(p.Pauses, workflows.BulkPause{Example: pauseOf(pause.Example), Runs: pause.Runs})
+		p.Pauses = append(p.Pauses, run.BulkPause{Example: pauseOf(pause.Example), Runs: pause.Runs})
 	}
 	for _, step := range m.GetSteps() {
-		p.Steps = append(p.Steps, workflows.RepeatedStep{Name: step.Name, Runs: step.Runs, NewID: step.NewId})
+		p.Steps = append(p.Steps, run.RepeatedStep{Name: step.Name, Runs: step.Runs, NewID: step.NewId})
 	}
 	for _, risk := range m.GetRisks() {
-		p.Risks = append(p.Risks, workflows.BulkRisk{Example: riskOf(risk.Example), Runs: risk.Runs})
+		p.Risks = append(p.Risks, run.BulkRisk{Example: riskOf(risk.Example), Runs: risk.Runs})
 	}
 	return p, err
 }
@@ -155,7 +155,7 @@ func (c *Client) PreviewBulkRepair(ctx context.Context, b workflows.BulkRepair) 
 // StartBulkRepair makes the cluster retry or dismiss failed runs in the background, with the client's rights. It
 // returns the repair's number, under which Failures reports its progress. If the same repair is already running, it
 // returns the number of that repair.
-func (c *Client) StartBulkRepair(ctx context.Context, b workflows.BulkRepair, note string) (uint64, error) {
+func (c *Client) StartBulkRepair(ctx context.Context, b run.BulkRepair, note string) (uint64, error) {
 	r, err := c.commitOne(ctx, keyOp(ops.StartBulkRepair, bulkMessage(b, note)))
 	return r.bulkRepair, err
 }
@@ -166,14 +166,14 @@ func (c *Client) StopBulkRepair(ctx context.Context, workflow string, number uin
 	return err
 }
 
-func bulkMessage(b workflows.BulkRepair, note string) *edriv1.StartBulkRepair {
+func bulkMessage(b run.BulkRepair, note string) *edriv1.StartBulkRepair {
 	m := &edriv1.StartBulkRepair{Workflow: b.Workflow, Group: b.Group, Dismiss: b.Dismiss, Note: note, Accept: b.Accept.Names()}
-	if b.Cutoff != (workflows.BulkCutoff{}) {
+	if b.Cutoff != (run.BulkCutoff{}) {
 		m.Cutoff = &edriv1.BulkCutoff{Stamp: b.Cutoff.Stamp, Position: uint64(b.Cutoff.Position)}
 	}
 	return m
 }
 
-func cutoffOf(m *edriv1.BulkCutoff) workflows.BulkCutoff {
-	return workflows.BulkCutoff{Stamp: m.GetStamp(), Position: event.Position(m.GetPosition())}
+func cutoffOf(m *edriv1.BulkCutoff) run.BulkCutoff {
+	return run.BulkCutoff{Stamp: m.GetStamp(), Position: event.Position(m.GetPosition())}
 }

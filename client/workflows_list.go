@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 const (
@@ -109,7 +109,7 @@ type Reset struct {
 	// Repeat names the at-most-once steps that may run again. The reset is refused if it would repeat any other.
 	Repeat []string
 	// Accept lists the risks that the caller accepts. Any other risk refuses the reset, except that calls get new effect ids.
-	Accept workflows.Risks
+	Accept run.Risks
 	// Strict refuses the reset unless a connected worker has replayed it first.
 	Strict bool
 }
@@ -193,9 +193,9 @@ func (c *Client) resetPoint(ctx context.Context, r Run, to Reset) (event.Revisio
 // resetPointKinds lists the kinds of history events that can mark the point to which a run is reset. They are about
 // steps, requests, timers, awaited events, child workflows and queues.
 var resetPointKinds = map[string]bool{
-	workflows.KindStepStarted: true, workflows.KindStepCompleted: true, workflows.KindStepFailed: true, workflows.KindStepResolved: true,
-	workflows.KindRequestSent: true, workflows.KindTimerSet: true, workflows.KindEventAwaited: true, workflows.KindChildStarted: true,
-	workflows.KindPermitAsked: true,
+	run.KindStepStarted: true, run.KindStepCompleted: true, run.KindStepFailed: true, run.KindStepResolved: true,
+	run.KindRequestSent: true, run.KindTimerSet: true, run.KindEventAwaited: true, run.KindChildStarted: true,
+	run.KindPermitAsked: true,
 }
 
 // stepOf returns the sequence number of the step, timer or other operation that a history event is about. For a step
@@ -204,6 +204,6 @@ func stepOf(e *event.Recorded) (step struct {
 	Seq  uint64
 	Name string
 }, ok bool) {
-	kind, ok := strings.CutPrefix(e.Type, workflows.HistoryPrefix)
+	kind, ok := strings.CutPrefix(e.Type, run.HistoryPrefix)
 	return step, ok && resetPointKinds[kind] && json.Unmarshal(e.Data, &step) == nil
 }

@@ -8,16 +8,14 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/runoutput"
-	"github.com/edri-io/edri/workflows"
 )
 
 var (
 	errOutputLeft = errors.New("the caller has stopped reading the output")
 	errRunEnded   = errors.New("the run has ended")
 )
-
-var _ workflows.OutputAppender = (*Client)(nil)
 
 // AppendOutput implements workflows.OutputAppender. Steps call workflows.Output instead.
 func (c *Client) AppendOutput(ctx context.Context, stream string, e event.Event) error {
@@ -31,24 +29,24 @@ func (c *Client) AppendOutput(ctx context.Context, stream string, e event.Event)
 //
 // The error code is compacted if the position or a part of a step's output no longer exists. The sequence ends after
 // the first error.
-func (c *Client) Output(ctx context.Context, run RunID, after string) iter.Seq2[workflows.OutputPart, error] {
+func (c *Client) Output(ctx context.Context, run RunID, after string) iter.Seq2[run.OutputPart, error] {
 	return c.output(ctx, run, after, true)
 }
 
 // StoredOutput is like Output, but ends with the last stored part instead of waiting for more.
-func (c *Client) StoredOutput(ctx context.Context, run RunID, after string) iter.Seq2[workflows.OutputPart, error] {
+func (c *Client) StoredOutput(ctx context.Context, run RunID, after string) iter.Seq2[run.OutputPart, error] {
 	return c.output(ctx, run, after, false)
 }
 
-func (c *Client) output(ctx context.Context, run RunID, after string, waits bool) iter.Seq2[workflows.OutputPart, error] {
-	return func(yield func(workflows.OutputPart, error) bool) {
-		o := outputRead{client: c, id: run.ID, yield: yield}
-		err := o.open(ctx, run.Number, after)
+func (c *Client) output(ctx context.Context, id RunID, after string, waits bool) iter.Seq2[run.OutputPart, error] {
+	return func(yield func(run.OutputPart, error) bool) {
+		o := outputRead{client: c, id: id.ID, yield: yield}
+		err := o.open(ctx, id.Number, after)
 		if err == nil {
 			err = o.read(ctx, waits)
 		}
 		if err != nil && !errors.Is(err, errOutputLeft) {
-			yield(workflows.OutputPart{}, err)
+			yield(run.OutputPart{}, err)
 		}
 	}
 }
@@ -57,7 +55,7 @@ func (c *Client) output(ctx context.Context, run RunID, after string, waits bool
 type outputRead struct {
 	client *Client
 	id     string
-	yield  func(workflows.OutputPart, error) bool
+	yield  func(run.OutputPart, error) bool
 	reader *runoutput.Reader
 	rest   Query // selects the output events that have not been read yet
 }
@@ -67,17 +65,17 @@ func (o *outputRead) open(ctx context.Context, number uint64, after string) erro
 	if err != nil {
 		return err
 	}
-	o.rest = Query{Stream: workflows.OutputStream(o.id), Epoch: epoch, Consistency: Linearizable}
+	o.rest = Query{Stream: run.OutputStream(o.id), Epoch: epoch, Consistency: Linearizable}
 	o.reader, err = runoutput.NewReader(number, after, func(number uint64) (runoutput.Run, error) {
 		r, err := o.client.Run(ctx, RunID{ID: o.id, Number: number}, Linearizable)
-		run := runoutput.Run{Number: r.Number, First: cmp.Or(r.Original, r.First), Next: r.Next, Ended: r.Status != workflows.Running, Completed: r.Status == workflows.Completed}
+		found := runoutput.Run{Number: r.Number, First: cmp.Or(r.Original, r.First), Next: r.Next, Ended: r.Status != run.Running, Completed: r.Status == run.Completed}
 		for _, part := range r.History {
-			run.History = append(run.History, runoutput.Range{part.From, part.To})
+			found.History = append(found.History, runoutput.Range{part.From, part.To})
 		}
 		for _, part := range r.Undone {
-			run.Undone = append(run.Undone, runoutput.Range{part.From, part.To})
+			found.Undone = append(found.Undone, runoutput.Range{part.From, part.To})
 		}
-		return run, err
+		return found, err
 	})
 	return err
 }
@@ -151,7 +149,7 @@ func (o *outputRead) take(e *event.Recorded) error {
 
 func (o *outputRead) give(parts []runoutput.Part) error {
 	for _, part := range parts {
-		if !o.yield(workflows.OutputPart(part), nil) {
+		if !o.yield(run.OutputPart(part), nil) {
 			return errOutputLeft
 		}
 	}

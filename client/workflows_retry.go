@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 const repairsPreview nodes.Unary[edriv1.PreviewRepairRequest, edriv1.RepairPreview] = rpcnames.RepairsPreviewProcedure
@@ -24,7 +24,7 @@ type RunRetry struct {
 	Repeat  []string
 	Results map[string]string
 	// Accept has the risks of the retry that the caller accepts, such as repeated work. Any other risk refuses the retry.
-	Accept workflows.Risks
+	Accept run.Risks
 	// Strict refuses the retry unless a connected worker has replayed it first.
 	Strict bool
 }
@@ -45,9 +45,9 @@ type RepairPreview struct {
 	// Warnings lists the problems that a retry cannot fix.
 	Warnings []string `json:"warnings,omitempty"`
 	// Risks lists all risks of the retry or reset, whether the caller has accepted them or not.
-	Risks []workflows.Risk `json:"risks,omitempty"`
+	Risks []run.Risk `json:"risks,omitempty"`
 	// Pauses lists the runs that a connected worker's code would pause right after the retry or reset.
-	Pauses []workflows.RepairPause `json:"pauses,omitempty"`
+	Pauses []run.RepairPause `json:"pauses,omitempty"`
 	// Unchecked is true if no worker has replayed the retry or reset.
 	Unchecked bool `json:"unchecked,omitempty"`
 	// Refusal is the message with which the cluster would refuse the retry or reset. It is empty if it would go ahead.
@@ -57,7 +57,7 @@ type RepairPreview struct {
 }
 
 // Unaccepted returns the risks that are not in the given set, both as a list and as a set of their kinds.
-func (p RepairPreview) Unaccepted(accept workflows.Risks) ([]workflows.Risk, workflows.Risks) {
+func (p RepairPreview) Unaccepted(accept run.Risks) ([]run.Risk, run.Risks) {
 	return accept.Left(p.Risks)
 }
 
@@ -84,28 +84,28 @@ func (c *Client) RetryFailedRun(ctx context.Context, run RunID, step, note strin
 //   - An at-most-once step may have taken effect, and neither Repeat nor Results names it.
 //   - The code of a connected worker would pause the run.
 //   - Strict is set, and no worker has replayed the run.
-func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetry) (RunID, error) {
-	if run.Number == 0 {
-		r, err := c.Run(ctx, run, Linearizable)
+func (c *Client) RetryFailedRunWith(ctx context.Context, id RunID, with RunRetry) (RunID, error) {
+	if id.Number == 0 {
+		r, err := c.Run(ctx, id, Linearizable)
 		if err != nil {
 			return RunID{}, err
 		}
-		run = r.RunID
-		if r.Status != workflows.Failed && r.Status != workflows.Canceled && r.Status != workflows.TimedOut {
-			return RunID{}, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed: it is %s", run.ID, run.Number, r.Status)
+		id = r.RunID
+		if r.Status != run.Failed && r.Status != run.Canceled && r.Status != run.TimedOut {
+			return RunID{}, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed: it is %s", id.ID, id.Number, r.Status)
 		}
 	}
-	return c.replaceRun(ctx, run, func(ctx context.Context, n *nodes.Server) (uint64, error) {
-		response, err := workflowsRetry.Call(ctx, n, with.message(run))
+	return c.replaceRun(ctx, id, func(ctx context.Context, n *nodes.Server) (uint64, error) {
+		response, err := workflowsRetry.Call(ctx, n, with.message(id))
 		return response.GetNumber(), err
 	})
 }
 
 // risksOf parses the names of risks. A name that only a newer node knows becomes RiskUnknown.
-func risksOf(names ...string) (set workflows.Risks) {
+func risksOf(names ...string) (set run.Risks) {
 	for _, name := range names {
-		kind, _ := workflows.ParseRisks(name)
-		set |= cmp.Or(kind, workflows.RiskUnknown)
+		kind, _ := run.ParseRisks(name)
+		set |= cmp.Or(kind, run.RiskUnknown)
 	}
 	return set
 }
@@ -125,12 +125,12 @@ func (c *Client) PreviewReset(ctx context.Context, run RunID, to Reset) (RepairP
 	return c.previewRepair(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Reset_{Reset_: request}})
 }
 
-func riskOf(m *edriv1.RepairRisk) workflows.Risk {
-	return workflows.Risk{Kind: risksOf(m.GetKind()), Run: m.GetRun(), Why: m.GetWhy(), Fact: m.GetFact()}
+func riskOf(m *edriv1.RepairRisk) run.Risk {
+	return run.Risk{Kind: risksOf(m.GetKind()), Run: m.GetRun(), Why: m.GetWhy(), Fact: m.GetFact()}
 }
 
-func pauseOf(m *edriv1.RepairPause) workflows.RepairPause {
-	return workflows.RepairPause{Run: m.GetRun(), Workflow: m.GetWorkflow(), Why: m.GetWhy(), SameWork: m.GetSameWork(), OtherWork: m.GetOtherWork()}
+func pauseOf(m *edriv1.RepairPause) run.RepairPause {
+	return run.RepairPause{Run: m.GetRun(), Workflow: m.GetWorkflow(), Why: m.GetWhy(), SameWork: m.GetSameWork(), OtherWork: m.GetOtherWork()}
 }
 
 func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepairRequest) (RepairPreview, error) {

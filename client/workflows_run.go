@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 const workflowsGet nodes.Unary[edriv1.GetRunRequest, edriv1.WorkflowRun] = rpcnames.WorkflowsGetProcedure
@@ -21,19 +21,19 @@ type Run struct {
 	RunID
 	Type    string
 	Version uint32
-	Status  workflows.Status
+	Status  run.Status
 	Paused  bool
 	Note    string // why it is paused
 	Started time.Time
 	Ended   time.Time // zero means not ended yet
 	// Advance counts the commits that the run's code has made. Events counts the events in these commits.
 	Advance, Events uint64
-	History         []workflows.Range
+	History         []run.Range
 	Attributes      map[string]any // a number is a float64, or a json.Number if that would change its digits
 	Memo            []byte         // the run's memo, as JSON
 	Correlation     string
 	Result          []byte // the workflow's return value, as JSON
-	Err             *workflows.Error
+	Err             *run.Error
 	Parent          string // the parent run, as ID/number
 	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues.
 	// Otherwise it is zero.
@@ -47,7 +47,7 @@ type Run struct {
 	// Undone lists the revision ranges of the history stream that this run ignores. A reset or retry has discarded
 	// them, or they belong to an unrelated run with the same ID. The list goes back to the run that began the work
 	// (Original).
-	Undone []workflows.Range
+	Undone []run.Range
 	Busy   bool   // steps are running, or the run's code is due to execute
 	Worker string // the worker that holds the run
 	// HashedIDs is true if the effect ids of the run's steps are hashes. Otherwise they are made from counters.
@@ -59,14 +59,14 @@ type Run struct {
 	// A permit is a queue's permission to execute. Permits lists the permits that the run and its steps hold or wait
 	// for. It is not set in lists of runs.
 	Queued  bool
-	Permits []workflows.Permit
+	Permits []run.Permit
 	// Signals are the names of the signals that the run's code waits for, as far as they are known.
 	Signals []string
 	// UnreadSignals counts, by name, the signals in the run's history that its code has not read. It is not set in
 	// lists of runs, or for ended runs.
 	UnreadSignals map[string]uint64
 	// Unfinished is the work that the run has left undone, or would leave undone if it ended now.
-	Unfinished []workflows.Unfinished
+	Unfinished []run.Unfinished
 	// Workers is the number of workers that have the run's code. It is nil if the leader was not asked, or did not
 	// report it.
 	Workers *int
@@ -151,10 +151,10 @@ var openNames = map[edriv1.OpenItem_Kind]string{
 	edriv1.OpenItem_CHILD: "child", edriv1.OpenItem_DELAY: "delay", edriv1.OpenItem_TIMEOUT: "timeout",
 }
 
-func rangesOf(list []*edriv1.RevisionRange) []workflows.Range {
-	ranges := make([]workflows.Range, len(list))
+func rangesOf(list []*edriv1.RevisionRange) []run.Range {
+	ranges := make([]run.Range, len(list))
 	for i, r := range list {
-		ranges[i] = workflows.Range{From: event.Revision(r.From), To: event.Revision(r.To), Since: event.Position(r.Since)}
+		ranges[i] = run.Range{From: event.Revision(r.From), To: event.Revision(r.To), Since: event.Position(r.Since)}
 	}
 	return ranges
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 const (
@@ -31,7 +31,7 @@ type WorkflowVersions struct {
 	// workflows.
 	More bool
 	// Answers has the answers of AnswerChanges, oldest first.
-	Answers []workflows.ChangeAnswer
+	Answers []run.ChangeAnswer
 }
 
 // VersionUse counts the workers and runs of one version of a workflow.
@@ -97,7 +97,7 @@ func (c *Client) MoveRuns(ctx context.Context, workflow string, from, to uint32)
 // AnswerChanges says how the runs of a workflow treat unfinished calls that new code changes, renames or drops. The
 // answers cover the calls that have begun, and the calls that begin within deployWithin (0 means one hour). A run
 // that is already paused for such a call continues after RetryRun.
-func (c *Client) AnswerChanges(ctx context.Context, workflow string, deployWithin time.Duration, answers ...workflows.ChangeAnswer) error {
+func (c *Client) AnswerChanges(ctx context.Context, workflow string, deployWithin time.Duration, answers ...run.ChangeAnswer) error {
 	_, err := nodes.Invoke(ctx, c.cluster.Repeat, workflowsAnswer, runwire.AnswersMessage(workflow, deployWithin, answers))
 	return err
 }

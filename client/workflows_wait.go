@@ -9,12 +9,12 @@ import (
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/client/internal/runstreams"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 // RunOutcome is how a run ended.
-type RunOutcome = workflows.RunOutcome
+type RunOutcome = run.RunOutcome
 
 // WaitRun waits until a run and all runs that continue it have ended, or until ctx ends. A change
 // of leader does not interrupt it.

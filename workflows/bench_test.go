@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -39,13 +40,13 @@ func historyOf(n int) []event.Recorded {
 			Stream: "run/r", Revision: event.Revision(len(history) + 1),
 		})
 	}
-	add(workflows.KindStarted, workflows.Started{Type: "many", Version: 1, Input: json.RawMessage(fmt.Sprint(n)), Seed: "1"})
+	add(workflows.KindStarted, run.Started{Type: "many", Version: 1, Input: json.RawMessage(fmt.Sprint(n)), Seed: "1"})
 	for i := range n {
-		add(workflows.KindStepCompleted, workflows.StepRecord{
+		add(workflows.KindStepCompleted, run.StepRecord{
 			Seq: uint64(i + 1), Name: "step", Attempt: 1, Started: at, Result: json.RawMessage(fmt.Sprint(i + 1)),
 		})
 	}
-	add(workflows.KindCompleted, workflows.EndRecord{Result: json.RawMessage(fmt.Sprint(n))})
+	add(workflows.KindCompleted, run.EndRecord{Result: json.RawMessage(fmt.Sprint(n))})
 	return history
 }
 

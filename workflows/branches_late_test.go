@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -67,7 +68,7 @@ func isLateMark(e event.Recorded) bool { return bytes.Contains(e.Data, []byte("e
 // joinInputs lets a run's inputs queue up behind the advance of a signal, so that they come in one call.
 func (w *world) joinInputs(id string, d time.Duration) {
 	until := time.Now().Add(d)
-	w.OnAdvance(func(*workflows.Advance) (fate workflowstest.Fate) {
+	w.OnAdvance(func(*run.Advance) (fate workflowstest.Fate) {
 		if time.Now().Before(until) {
 			fate.Refuse = event.Errorf(event.CodeUnavailable, "try again")
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // callIDs has the hashes of a run's steps, requests, children, spawns, sent signals and delayed events.
@@ -171,7 +172,7 @@ func (c *callIDs) release(hash ids.Hash) {
 
 // begin reads the run key, from which effect ids are made, from the run's first event. If the replay has
 // already read a reset, the reset's key stays.
-func (c *callIDs) begin(s *Started) {
+func (c *callIDs) begin(s *run.Started) {
 	if c.key.IsZero() {
 		c.key = keyOr(s.Key, s.Seed, 0)
 	}
@@ -227,7 +228,7 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 	if kind != KindReset {
 		return
 	}
-	var reset ResetRecord
+	var reset run.ResetRecord
 	_ = decode(e.Data, &reset) // machine.apply reports invalid data later
 	if reset.Retry {
 		if c.number == 0 {
@@ -245,7 +246,7 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 }
 
 // cutIDs is called when a replay reaches a reset. It forgets the hashes of effect ids that the new run does not use.
-func (m *machine) cutIDs(cut event.Revision, reset *ResetRecord) {
+func (m *machine) cutIDs(cut event.Revision, reset *run.ResetRecord) {
 	c := &m.ids
 	firstFailure := slices.Min(append([]event.Revision{cut}, reset.Failures...))
 	m.cutInputs(cut, firstFailure, reset.Retry)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // No step starts before the history has the hash of its effect id. Otherwise a deploy could give begun work another id,
@@ -28,7 +29,7 @@ type idRecording struct {
 
 // recordIDs adds the hashes of new effect ids to the run's next commit. It attaches the hashes to the last input,
 // because a retry of the run keeps that event.
-func (r *live) recordIDs(a *Advance) {
+func (r *live) recordIDs(a *run.Advance) {
 	m := r.m
 	place := carrierOf(a.Records)
 	sharesCommit := place >= 0 || r.beginsByWaiting(a) && len(r.h.slots) < cap(r.h.slots)
@@ -41,7 +42,7 @@ func (r *live) recordIDs(a *Advance) {
 			place = max(place, 0)
 			a.Records = slices.Insert(a.Records, place, idsRecord(r.h.clock.Now()))
 		}
-		a.Records[place].addWords(words)
+		a.Records[place].AddWords(words)
 	}
 	if place >= 0 && m.announcesCounts() {
 		carrier := &a.Records[place]
@@ -49,8 +50,8 @@ func (r *live) recordIDs(a *Advance) {
 	}
 }
 
-func idsRecord(now time.Time) Record {
-	return Record{Kind: KindIDsRecorded, Time: now, Data: []byte("{}")}
+func idsRecord(now time.Time) run.Record {
+	return run.Record{Kind: KindIDsRecorded, Time: now, Data: []byte("{}")}
 }
 
 // formatCalls returns the words that record calls, in parts that each fit one event.
@@ -76,16 +77,8 @@ func (m *machine) formatCalls(calls []ids.RecordedCall) (parts []string) {
 	return parts
 }
 
-// addWords adds words to the event's attribute callids.
-func (r *Record) addWords(words string) {
-	if r.CallIDs != "" {
-		words = r.CallIDs + " " + words
-	}
-	r.CallIDs = words
-}
-
 // lastEventOf returns the last record that becomes an event, or nil.
-func lastEventOf(records []Record) *Record {
+func lastEventOf(records []run.Record) *run.Record {
 	for i := len(records) - 1; i >= 0; i-- {
 		if records[i].Reject == nil {
 			return &records[i]
@@ -96,7 +89,7 @@ func lastEventOf(records []Record) *Record {
 
 // carrierOf returns the index of the history record that should carry the hashes of new effect ids. That is the last
 // input, or else the first record that becomes an event. It returns -1 if no record becomes an event.
-func carrierOf(records []Record) int {
+func carrierOf(records []run.Record) int {
 	place := -1
 	for i := range records {
 		if records[i].Reject == nil && (place < 0 || classOf(records[i].Kind) == classInput) {

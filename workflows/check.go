@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/format/changes"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // CheckEnv names the environment variable that `edri workflow check -- PROGRAM` sets. Its value is a folder of
@@ -26,23 +27,6 @@ import (
 // run, and a client finds an empty cluster that accepts each change and keeps none. The program is ended once its
 // histories are replayed.
 const CheckEnv = checking.Env
-
-// CheckResults is the name of the results file in the folder of CheckEnv. A Runner adds one
-// CheckResult, as a line of JSON, for each history whose code it has.
-const CheckResults = "results"
-
-// CheckResult is the result of replaying a history.
-type CheckResult struct {
-	File  string `json:"file"`            // the history's path, relative to the folder
-	Error string `json:"error,omitempty"` // why the replay failed
-	// GoesOn says that Error is only about a changed input of a step or another call, which does not pause the run.
-	GoesOn bool `json:"goes_on,omitempty"`
-	// Astray says that Error is about an effect id that may no longer belong to the same work: InputAstray or
-	// InputMoved.
-	Astray bool `json:"astray,omitempty"`
-	// Answered says that the run would be paused without a ChangeAnswer that the cluster has.
-	Answered bool `json:"answered,omitempty"`
-}
 
 const (
 	// startWithin is how long a program under `edri workflow check` has to start its first Runner. Then the
@@ -67,7 +51,7 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 	dir, next := check.Folder, nextWithin
 	defer func() { check.Done(next) }()
 	// Create the file now, to show that the replay has begun.
-	if _, err := addResults(filepath.Join(dir, CheckResults), nil); err != nil {
+	if _, err := addResults(filepath.Join(dir, run.CheckResults), nil); err != nil {
 		return fmt.Errorf("write results of a check: %w", err)
 	}
 	names := make([]string, len(r.defs))
@@ -81,14 +65,14 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 	if err != nil {
 		return fmt.Errorf("read histories: %w", err)
 	}
-	known, err := addResults(filepath.Join(dir, CheckResults), results)
+	known, err := addResults(filepath.Join(dir, run.CheckResults), results)
 	if err != nil {
 		return fmt.Errorf("write results of a check: %w", err)
 	}
 	if known == files {
 		next = returnWithin
 	}
-	results = slices.DeleteFunc(results, func(r CheckResult) bool { return checking.IsOfFailedRun(r.File) && !r.Astray })
+	results = slices.DeleteFunc(results, func(r run.CheckResult) bool { return checking.IsOfFailedRun(r.File) && !r.Astray })
 	bad := 0
 	for _, result := range results {
 		if result.Error != "" && !result.GoesOn {
@@ -103,7 +87,7 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 
 // replayFolder replays the histories that the runner has code for. The returned count includes all histories in the
 // folder, because another runner of the program may have code for the others.
-func (r *Runner) replayFolder(dir string) (files int, results []CheckResult, err error) {
+func (r *Runner) replayFolder(dir string) (files int, results []run.CheckResult, err error) {
 	code := make([]Defined, len(r.defs))
 	for i, d := range r.defs {
 		code[i] = d
@@ -121,7 +105,7 @@ func (r *Runner) replayFolder(dir string) (files int, results []CheckResult, err
 		if err != nil {
 			return err
 		}
-		result := CheckResult{File: file, Answered: answered}
+		result := run.CheckResult{File: file, Answered: answered}
 		if failed != nil {
 			result.Error = failed.Error()
 			d, ok := errors.AsType[*Divergence](failed)
@@ -135,10 +119,10 @@ func (r *Runner) replayFolder(dir string) (files int, results []CheckResult, err
 }
 
 // addResults appends results to a file, and returns the number of histories that now have a result there.
-func addResults(path string, results []CheckResult) (known int, err error) {
+func addResults(path string, results []run.CheckResult) (known int, err error) {
 	var lines []byte
 	for _, result := range results {
-		lines = append(append(lines, mustMarshal(result)...), '\n')
+		lines = append(append(lines, run.MustMarshal(result)...), '\n')
 	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -153,7 +137,7 @@ func addResults(path string, results []CheckResult) (known int, err error) {
 	}
 	seen := map[string]bool{}
 	for line := range bytes.Lines(lines) {
-		var result CheckResult
+		var result run.CheckResult
 		if err := json.Unmarshal(line, &result); err != nil {
 			return 0, err
 		}
@@ -236,12 +220,12 @@ func checkFile(path string, code []Defined) (answered bool, _ error) {
 	if err != nil {
 		return false, err
 	}
-	var began Started
+	var began run.Started
 	if len(history) == 0 || history[0].Type != HistoryPrefix+KindStarted || json.Unmarshal(history[0].Data, &began) != nil {
 		return false, errors.New("is not the history of a run; export one with 'edri workflow history ID -o jsonl'")
 	}
 	for _, e := range history {
-		var moved MoveRecord
+		var moved run.MoveRecord
 		if e.Type == HistoryPrefix+KindMoved && json.Unmarshal(e.Data, &moved) == nil {
 			began.Version = moved.Version
 		}
@@ -262,14 +246,14 @@ func checkAnswered(d Defined, history []event.Recorded, dir string) (answered bo
 	for round := 0; ; round++ {
 		failed := Check(d, history)
 		diverged, ok := errors.AsType[*Divergence](failed)
-		if !ok || diverged.question == nil || round == mostRounds {
+		if !ok || run.Question(diverged) == nil || round == mostRounds {
 			return round > 0, failed
 		}
 		answers, err := readAnswersFile(dir)
 		if err != nil {
 			return false, err
 		}
-		decided, ok := changes.Decide(diverged.question.calls, changes.WithGraceAnswer(answers))
+		decided, ok := changes.Decide(run.Question(diverged), changes.WithGraceAnswer(answers))
 		if !ok {
 			return false, failed
 		}

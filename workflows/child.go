@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/workflows/internal/errortext"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/errortext"
 )
 
 // Child is a run that this run started.
@@ -80,12 +81,12 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	if err == nil && with.Memo != nil {
 		start.Memo, err = m.encodeSent("memo of workflow "+workflow, with.Memo, lossless.OwnType)
 	}
-	if err == nil && with.OnClose != "" && !with.OnClose.known() {
-		err = invalid("what becomes of child %s: there is no policy %q", child.ID, with.OnClose)
+	if err == nil && with.OnClose != "" && !run.IsChosen(with.OnClose) {
+		err = run.Invalid("what becomes of child %s: there is no policy %q", child.ID, with.OnClose)
 	}
 	if err == nil && !m.replay.recorded(KindChildStarted, o.seq) {
 		err = m.inheritMemo(&start)
-		err = cmp.Or(err, start.check())
+		err = cmp.Or(err, run.CheckStart(&start))
 	}
 	if err != nil {
 		o.resolve(nil, err)
@@ -96,15 +97,15 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	}
 	with.OnClose = cmp.Or(with.OnClose, CloseTerminate)
 	m.identify(o, input, with.ID)
-	data := mustMarshal(ChildRecord{Seq: o.seq, ID: child.ID, Type: workflow, OnClose: with.OnClose, Compensation: o.compensates()})
-	m.emitOpen(o, KindChildStarted, data, StartChild{Seq: o.seq, Start: start, OnClose: with.OnClose, WaitForID: m.settles()})
+	data := run.MustMarshal(run.ChildRecord{Seq: o.seq, ID: child.ID, Type: workflow, OnClose: with.OnClose, Compensation: o.compensates()})
+	m.emitOpen(o, KindChildStarted, data, run.StartChild{Seq: o.seq, Start: start, OnClose: with.OnClose, WaitForID: m.settles()})
 	return child
 }
 
 // idOf returns the default ID of a child or spawned run. seq is the number of the operation that starts it.
 func (m *machine) idOf(seq uint64) string {
 	own := fmt.Sprintf("/%08x", uint32(m.seedOf(seq)))
-	return errortext.Cut(m.run.ID, maxRunID-len(own)) + own
+	return errortext.Cut(m.run.ID, run.MaxRunID-len(own)) + own
 }
 
 // lastingIDOf returns the default ID for a run that outlives a reset of this run, such as a spawned run. After a
@@ -143,11 +144,11 @@ func mix(x uint64) uint64 {
 func (c *Child[Out]) Cancel(ctx Context, reason string) {
 	c.o.m.enterChanging()
 	if !c.o.done && !c.o.canceled {
-		c.o.cancel(canceled(reason))
+		c.o.cancel(run.Cancellation(reason))
 	}
 }
 
-func (m *machine) applyChild(in input, c ChildEnded) {
+func (m *machine) applyChild(in input, c run.ChildEnded) {
 	o := m.find(in, c.Seq, opChild)
 	if o == nil {
 		return
@@ -162,14 +163,14 @@ func (m *machine) applyChild(in input, c ChildEnded) {
 }
 
 // childError says how a child failed.
-func childError(c ChildEnded) *Error { return endError("child run", c.Status, c.Error) }
+func childError(c run.ChildEnded) *Error { return endError("child run", c.Status, c.Error) }
 
 // endError returns the reason why a run did not complete. That is err, or an error made from the status if err is nil.
 func endError(what string, status Status, err *Error) *Error {
 	if err != nil {
 		return err
 	}
-	e := &Error{Type: anonymous, Message: fmt.Sprintf("the %s is %s", what, status), Final: true}
+	e := &Error{Type: run.Anonymous, Message: fmt.Sprintf("the %s is %s", what, status), Final: true}
 	switch status {
 	case Canceled:
 		e.Type = ErrorCanceled
@@ -181,3 +182,18 @@ func endError(what string, status Status, err *Error) *Error {
 	}
 	return e
 }
+
+// ClosePolicy says what happens to a child when its parent ends.
+type ClosePolicy = run.ClosePolicy
+
+// When a parent ends, its child can be terminated, canceled or left running. If the parent continues as new, the
+// next run does not inherit the children.
+const (
+	CloseTerminate = run.CloseTerminate // the child is terminated; the default before 0.7
+	CloseCancel    = run.CloseCancel
+	CloseAbandon   = run.CloseAbandon
+	// CloseDefault is how a run records a child that has no close policy. A parent that
+	// succeeds waits for the child, a terminated parent terminates it, and any other ending cancels it. To get it,
+	// leave ChildOptions.OnClose empty.
+	CloseDefault = run.CloseDefault
+)

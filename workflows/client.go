@@ -1,6 +1,10 @@
 package workflows
 
-import "context"
+import (
+	"context"
+
+	"github.com/edri-io/edri/internal/format/run"
+)
 
 // Client is the part of a cluster that starts runs and talks to them, from outside of their code.
 // Package client implements it, and so does package workflowstest for tests.
@@ -27,16 +31,7 @@ type Client interface {
 
 // RunID names a run by its ID and its unique number. If Number is 0, it names the latest run with that ID.
 // Queries, signals, updates and cancels follow the run through ContinueAsNew, as WaitRun does.
-type RunID struct {
-	ID     string
-	Number uint64
-}
+type RunID = run.RunID
 
 // RunOutcome is how a run ended.
-type RunOutcome struct {
-	Run    RunID // the run itself, or the last run that has continued it
-	Status Status
-	Result []byte // JSON, if the run completed
-	// Err is why the run did not complete.
-	Err *Error
-}
+type RunOutcome = run.RunOutcome

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -17,16 +18,16 @@ type elsewhere struct {
 }
 
 type elsewhereSession struct {
-	workflows.Session
+	run.Session
 	ahead time.Duration
 }
 
-func (c elsewhere) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+func (c elsewhere) Work(ctx context.Context, w run.Worker) (run.Session, error) {
 	s, err := c.Cluster.Work(ctx, w)
 	return elsewhereSession{s, c.ahead}, err
 }
 
-func (s elsewhereSession) Receive() ([]workflows.Message, error) {
+func (s elsewhereSession) Receive() ([]run.Message, error) {
 	messages, err := s.Session.Receive()
 	if len(messages) > 0 {
 		messages[0].Now = time.Now().Add(s.ahead).UTC()

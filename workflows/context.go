@@ -3,6 +3,8 @@ package workflows
 import (
 	"slices"
 	"time"
+
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Context replaces context.Context in a workflow's code. It belongs to one run, and cancels the
@@ -65,7 +67,7 @@ func WithCancel(ctx Context) (_ Context, cancel func()) {
 	s := ctx.s.child()
 	return Context{s}, func() {
 		m.enterChanging()
-		m.finishScope(ctx.s, s, canceled("by the workflow's code"))
+		m.finishScope(ctx.s, s, run.Cancellation("by the workflow's code"))
 	}
 }
 
@@ -81,7 +83,7 @@ func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	if s.err == nil {
 		s.deadline = m.setTimer(ctx.s, d)
 		if s.deadline.done {
-			s.err = toError(s.deadline.err) // the timer failed, so cancel now rather than never
+			s.err = run.ToError(s.deadline.err) // the timer failed, so cancel now rather than never
 		}
 		s.deadline.then = func() {
 			if s.deadline.err == nil {
@@ -91,7 +93,7 @@ func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	}
 	return Context{s}, func() {
 		m.enterChanging()
-		m.finishScope(ctx.s, s, canceled("by the workflow's code"))
+		m.finishScope(ctx.s, s, run.Cancellation("by the workflow's code"))
 		if s.deadline != nil {
 			m.cancelTimer(s.deadline)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
 )
@@ -110,7 +111,7 @@ func (d *definition) check() error {
 	if err == nil && d.version == 0 {
 		return event.Errorf(event.CodeInvalid, "workflow %s: version 0 is invalid; versions count from 1", d.name)
 	}
-	if period := d.options.GracePeriod; err == nil && (period < 0 || period > maxTimer) {
+	if period := d.options.GracePeriod; err == nil && (period < 0 || period > run.MaxTimer) {
 		return event.Errorf(event.CodeInvalid, "workflow %s: the grace period %v is not within 0 and 100 years", d.name, period)
 	}
 	return err
@@ -134,24 +135,4 @@ func (d *definition) forCluster() Definition {
 		RetentionAge: d.options.RetentionAge, RetentionCount: d.options.RetentionCount,
 		Queue: d.options.Queue, KeyAttribute: d.options.KeyAttribute,
 	}
-}
-
-// encode returns v as JSON, or an error if the JSON exceeds maxPayload. The first argument describes v in error
-// messages.
-func encode(what string, v any) (json.RawMessage, error) {
-	return encodeWithin(what, v, maxPayload)
-}
-
-func encodeWithin(what string, v any, limit int) (json.RawMessage, error) {
-	if _, none := v.(struct{}); none {
-		return nil, nil
-	}
-	data, err := json.Marshal(v)
-	if err != nil {
-		return nil, invalid("%s: %v", what, err)
-	}
-	if len(data) > limit {
-		return nil, tooLarge(what, len(data), limit)
-	}
-	return data, nil
 }

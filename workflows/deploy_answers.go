@@ -6,38 +6,30 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/ids"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 )
 
 // Work says whether a call in new code means the work of the unfinished call that a run's history records.
-type Work string
+type Work = run.Work
 
 // These are the answers that a person can give about a changed call.
 const (
 	// SameWork lets a step keep its effect id. A request, a child or a wait for an event continues as it was recorded.
-	SameWork Work = "same"
+	SameWork = run.SameWork
 	// OtherWork drops the recorded call and cancels a recorded child. The code's call then starts as new work.
-	OtherWork Work = "other"
+	OtherWork = run.OtherWork
 	// UnknownWork withdraws an earlier answer.
-	UnknownWork Work = "unknown"
+	UnknownWork = run.UnknownWork
 )
 
 // ChangeAnswer tells the runs of a workflow how to treat their unfinished calls with one name, if new code changes,
 // renames or drops these calls. Without an answer, the run is paused.
-type ChangeAnswer struct {
-	// Name is the recorded name of a step, the type of a request or an awaited event, a child's workflow, or "timer".
-	Name string
-	Work Work
-	// RenamedTo is the call's name in the new code, if it is the same work under another name.
-	RenamedTo string
-	// Until is set by the cluster. The answer covers the calls that began by this time.
-	Until time.Time
-}
+type ChangeAnswer = run.ChangeAnswer
 
 // The history has the answers in events of the kind KindChangesAnswered. A replay reads them first, because they
 // change the meaning of earlier events:
@@ -224,7 +216,7 @@ func (m *machine) applyToDropped(in input) bool {
 }
 
 // noteDroppedChild lists the outcome of a dropped child, because no code can read it.
-func (m *machine) noteDroppedChild(c ChildEnded) {
+func (m *machine) noteDroppedChild(c run.ChildEnded) {
 	switch id, known := m.answers.dropped[c.Seq]; {
 	case c.Status == Failed || c.Status == TimedOut:
 		m.unfinished.add(unfinished.ChildFailureUnread, "", 1)

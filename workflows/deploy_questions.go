@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // An unfinished call may already have taken effect. If new code changes, renames or drops it, mending an input looks
@@ -21,24 +22,17 @@ import (
 // A change shows in one of two ways. The replay diverges at an event of the call, or it ends with a recorded call
 // that the code has not made with the recorded input.
 
-// question lists the unfinished calls about which a Divergence asks.
-type question struct{ calls []changes.Call }
-
-// details returns the Block.Details for a Divergence.
-func (d *Divergence) details() any {
-	if d.question == nil {
-		return d
-	}
+// divergenceDetails returns the Block.Details for a Divergence.
+func divergenceDetails(d *Divergence) any {
 	return struct {
 		*Divergence
-		Unfinished []changes.Call `json:"unfinished"`
-	}{d, d.question.calls}
+		Unfinished []changes.Call `json:"unfinished,omitempty"`
+	}{d, run.Question(d)}
 }
 
 // ask adds a question to d, and the commands that answer it.
 func (m *machine) ask(d *Divergence, calls []changes.Call) {
-	d.Input = InputAstray
-	d.question = &question{calls}
+	run.AskAbout(d, calls)
 	same, other := changes.Choices(calls)
 	answer := func(flag string, names []string) shell.Command {
 		return shell.Edri("workflow answer", m.def.name).Flag(flag, names...)
@@ -142,7 +136,7 @@ func (m *machine) askAtDivergence(history iter.Seq2[event.Recorded, error]) erro
 		return nil
 	}
 	d, ok := m.halt.details.(*Divergence)
-	if !ok || d.Input != "" || !d.atCall {
+	if !ok || d.Input != "" || !m.halt.atCall {
 		return nil
 	}
 	call := recordedCall{Call: changes.Call{Seq: d.Seq}}

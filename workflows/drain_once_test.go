@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -99,7 +100,7 @@ func TestADrainedRunRunsAnAtMostOnceStepThatItCannotLeave(t *testing.T) {
 func TestAnAtMostOnceStepRunsIfADrainOvertakesItsStart(t *testing.T) {
 	var steps onceSteps
 	inWorld(t, func(w *world) {
-		w.OnAdvance(func(*workflows.Advance) workflowstest.Fate {
+		w.OnAdvance(func(*run.Advance) workflowstest.Fate {
 			return workflowstest.Fate{Refuse: event.Errorf(event.CodeUnavailable, "not now")}
 		})
 		w.start("chain", "r", false)

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // effectIDs makes the ids for the effects of one call, such as a step or a request.
@@ -45,24 +46,24 @@ func (e effectIDs) run(index int) string {
 // withIDs adds the ids that a command needs: Start.Cause if it starts a run, or the event id if it sends an event.
 //
 // Older runs make their effect ids from counters. For them the cluster sets the cause, as it did when they began.
-func (m *machine) withIDs(o *op, do Command) Command {
+func (m *machine) withIDs(o *op, do run.Command) run.Command {
 	switch c := do.(type) {
-	case StartChild:
+	case run.StartChild:
 		if m.hashed() {
 			c.Start.Cause = m.hashOf(o).String()
 		}
 		return c
-	case SendRequest:
+	case run.SendRequest:
 		hash := m.hashOf(o)
 		if m.hashed() {
 			c.Call = hash[:]
 			c.Event.ID = m.effectIDs(o).event(strconv.Itoa(o.attempt))
 		}
 		return c
-	case AwaitEvent:
+	case run.AwaitEvent:
 		c.After = cmp.Or(c.After, m.waitStart(o))
 		return c
-	case Send:
+	case run.Send:
 		if c.Start != nil && c.Start.Cause == "" && m.hashed() {
 			start := *c.Start
 			start.Cause = m.hashOf(o).String()

@@ -1,21 +1,14 @@
 package workflows
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"reflect"
 	"strings"
 
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
-	"github.com/edri-io/edri/workflows/internal/errortext"
+	"github.com/edri-io/edri/internal/format/run"
 )
-
-// incomplete begins the note in the message of an error whose details have lost data.
-const incomplete = " (its details are incomplete: "
 
 // NewError returns an error that keeps its type and details when it is recorded. details is stored as JSON, and
 // may be nil. The error of a step says in its message if the encoding has lost data.
@@ -37,12 +30,12 @@ func NewError(typ, message string, details any) *Error {
 // withLoss returns a step's error with a note if its details have lost data.
 func (t *task) withLoss(e *Error) *Error {
 	loss := lossRules(t.r.run.Rules).refusal(e.Details)
-	if loss == nil || strings.Contains(e.Message, incomplete) {
+	if loss == nil || strings.Contains(e.Message, run.Incomplete) {
 		return e
 	}
 	noted := *e
-	noted.Message += incomplete + refusal(loss).Message + ")"
-	return noted.bounded()
+	noted.Message += run.Incomplete + run.Refusal(loss).Message + ")"
+	return run.Bounded(&noted)
 }
 
 // logLossInWorkflow logs a loss of data, which may be nil, if the caller is workflow code. It reports whether it has done
@@ -56,102 +49,7 @@ func logLossInWorkflow(loss error) bool {
 }
 
 // Final returns an error like err that prevents further retries.
-func Final(err error) error {
-	if err == nil {
-		return nil
-	}
-	e := *toError(err)
-	e.Final = true
-	return &e
-}
-
-// Decode reads the details into v.
-func (e *Error) Decode(v any) error {
-	if e.droppedBytes > 0 {
-		return tooLarge("details of error "+e.Type, e.droppedBytes, maxDetails)
-	}
-	return json.Unmarshal(e.Details, v)
-}
-
-// toError converts err to an *Error that is small enough for an event. If err wraps an *Error, that error
-// supplies Type, Details and Final. Otherwise the type comes from an event.Error's code, or from typeName.
-func toError(err error) *Error {
-	if err == nil {
-		return nil
-	}
-	return asError(err).bounded()
-}
-
-func asError(err error) *Error {
-	if e, ok := errors.AsType[*Error](err); ok {
-		if error(e) == err {
-			return e
-		}
-		made := *e
-		made.Message = err.Error()
-		made.toWrap = appendWrapped(nil, err)
-		return &made
-	}
-	made := &Error{Type: typeName(err), Message: err.Error(), stack: errortext.Stack(err)}
-	if e, ok := errors.AsType[*event.Error](err); ok {
-		made.Type = "edri." + string(e.Code)
-	}
-	return made
-}
-
-// anonymous is the type of errors that have no type of their own.
-const anonymous = "error"
-
-// typeName returns the type name of the outermost error in the chain, skipping the generic types of packages
-// errors and fmt.
-func typeName(err error) string {
-	switch {
-	case errors.Is(err, context.Canceled):
-		return ErrorCanceled
-	case errors.Is(err, context.DeadlineExceeded):
-		return ErrorTimeout
-	}
-	for ; err != nil; err = errors.Unwrap(err) {
-		name := goTypeName(err)
-		if !strings.HasPrefix(name, "errors.") && !strings.HasPrefix(name, "fmt.") {
-			return name
-		}
-	}
-	return anonymous
-}
-
-func goTypeName(err error) string { return strings.TrimLeft(reflect.TypeOf(err).String(), "*") }
-
-// wrapped returns the errors that err wraps directly.
-func wrapped(err error) []error {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		return joined.Unwrap()
-	}
-	if inner := errors.Unwrap(err); inner != nil {
-		return []error{inner}
-	}
-	return nil
-}
-
-// invalid returns the error for an invalid call. It is final, because a retry cannot fix it.
-func invalid(format string, args ...any) *Error {
-	return &Error{Type: ErrorInvalid, Final: true, Message: fmt.Sprintf(format, args...)}
-}
-
-// refusal converts a validation error of package event to an *Error.
-func refusal(err error) *Error {
-	if e, ok := errors.AsType[*event.Error](err); ok {
-		return invalid("%s", e.Message) // leave out the error code, which would repeat the error's type
-	}
-	return invalid("%v", err)
-}
-
-func tooLarge(what string, size, limit int) *Error {
-	return &Error{
-		Type: ErrorTooLarge, Final: true,
-		Message: fmt.Sprintf("%s: %d bytes are more than %d", what, size, limit),
-	}
-}
+func Final(err error) error { return run.Final(err) }
 
 // timedOut returns the error for the named timeout. It takes the error of the last attempt, which may be nil.
 func timedOut(which string, last *Error) *Error {
@@ -160,8 +58,4 @@ func timedOut(which string, last *Error) *Error {
 		Last    *Error `json:"last,omitempty"`
 	}{which, last}
 	return NewError(ErrorTimeout, which, details)
-}
-
-func canceled(reason string) *Error {
-	return &Error{Type: ErrorCanceled, Message: reason, Final: true}
 }

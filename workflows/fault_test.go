@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -318,7 +319,7 @@ func TestAnEndWithUnreadSignalsLooksAgain(t *testing.T) {
 						sent.Store(true)
 					}()
 				})
-				w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+				w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 					if a.Advance == 1 {
 						return f // it stores the step's id
 					}
@@ -355,7 +356,7 @@ func TestARunEndsWithSignalsThatItsCodeDoesNotWant(t *testing.T) {
 			_ = w.Signal("r", "go", 1)
 		}
 		sent := 0
-		w.OnAdvance(func(*workflows.Advance) (f workflowstest.Fate) { sent++; return f })
+		w.OnAdvance(func(*run.Advance) (f workflowstest.Fate) { sent++; return f })
 		w.work()
 		if got := completed[int](w, "r"); got != 2 {
 			t.Errorf("%d signals were left, want 2", got)
@@ -373,7 +374,7 @@ func TestAdvancesThatCannotBeAreBlocked(t *testing.T) {
 	for _, code := range []event.Code{event.CodeTooLarge, event.CodeQuotaExceeded, event.CodeInvalid} {
 		t.Run(string(code), func(t *testing.T) {
 			inWorld(t, func(w *world) {
-				w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+				w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 					if len(a.Records) > 0 {
 						f.Refuse = event.Errorf(code, "too much of it")
 					}
@@ -406,9 +407,9 @@ func TestCommandsThatAreRefusedBlockARunOnce(t *testing.T) {
 			})
 			inWorld(t, func(w *world) {
 				refuses, asked := true, 0
-				w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+				w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 					for _, r := range a.Records {
-						if _, ok := r.Do.(workflows.SetTimer); ok {
+						if _, ok := r.Do.(run.SetTimer); ok {
 							if asked++; refuses {
 								f.Refuse = event.Errorf(event.CodeInvalid, "no such timer")
 							}
@@ -449,7 +450,7 @@ func TestEffectsOnWhatIsNotThereFailTheStep(t *testing.T) {
 				return step.Do(ctx, struct{}{})
 			})
 			inWorld(t, func(w *world) {
-				w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+				w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 					if len(a.Effects.Appends) > 0 {
 						f.Refuse = event.Errorf(code, "it is not there")
 					}
@@ -469,7 +470,7 @@ func TestAdvancesWhoseOutcomeIsNotKnownAreRepeated(t *testing.T) {
 		t.Run(string(code), func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				nonces := make(map[uint64][]uint64)
-				w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+				w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 					nonces[a.Advance] = append(nonces[a.Advance], a.Nonce)
 					switch len(nonces[a.Advance]) {
 					case 1:
@@ -772,7 +773,7 @@ func TestManyCommandsAreSeveralAdvances(t *testing.T) {
 	})
 	inWorld(t, func(w *world) {
 		advances := 0
-		w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+		w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 			if advances++; len(a.Records) > 500 {
 				t.Errorf("%d records", len(a.Records))
 			}

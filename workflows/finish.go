@@ -9,16 +9,9 @@ import (
 
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 )
-
-// continued is the error that a workflow's function returns to continue as a new run.
-type continued struct {
-	input   any
-	version uint32
-}
-
-func (c *continued) Error() string { return "continues as a new run" }
 
 // ContinueAsNew returns a special error for the workflow's function to return. It ends the run and starts a new one
 // with the same ID and the given input, which keeps histories short. The new run gets the memo, the attributes, all
@@ -27,21 +20,23 @@ func (c *continued) Error() string { return "continues as a new run" }
 //
 // The registered compensations are dropped. To undo earlier work, the new run must call Compensate again. If you join
 // the special error with other errors, the run is paused.
-func ContinueAsNew(in any) error { return &continued{input: in} }
+func ContinueAsNew(in any) error { return &run.Continuation{Input: in} }
 
 // ContinueAsVersion is ContinueAsNew with another version of the workflow's code. The value must have that
 // version's input type.
-func ContinueAsVersion(version uint32, in any) error { return &continued{in, version} }
+func ContinueAsVersion(version uint32, in any) error {
+	return &run.Continuation{Input: in, Version: version}
+}
 
-func asContinued(err error) *continued {
-	c := (*continued)(nil)
+func asContinued(err error) *run.Continuation {
+	c := (*run.Continuation)(nil)
 	errors.As(err, &c)
 	return c
 }
 
 // isJoined reports whether err consists of several errors.
 func isJoined(err error) bool {
-	inner := wrapped(err)
+	inner := run.Unwrap(err)
 	return len(inner) > 1 || len(inner) == 1 && isJoined(inner[0])
 }
 
@@ -69,10 +64,7 @@ func (m *machine) compensate(err error) error {
 	if len(failed) == 0 {
 		return err
 	}
-	made := *toError(err)
-	made.toWrap = appendWrapped(nil, err)
-	made.Message = fmt.Sprintf("%s; compensation: %v", made.Message, errors.Join(failed...))
-	return &made
+	return run.WithSuffix(err, fmt.Sprintf("; compensation: %v", errors.Join(failed...)))
 }
 
 // undoAll stops the run's other coroutines and calls the compensations, until no new compensations are registered.
@@ -109,24 +101,24 @@ func (m *machine) hasCompensated() bool { return m.undoing && m.seq > m.beforeUn
 func (o *op) compensates() bool { return o.m.undoing && o.seq > o.m.beforeUndo }
 
 // finish ends the run.
-func (m *machine) finish(result json.RawMessage, err error, next *continued) {
+func (m *machine) finish(result json.RawMessage, err error, next *run.Continuation) {
 	if m.holdEnd(func() { m.finish(result, err, next) }) {
 		return
 	}
-	end := &End{Status: Completed, Result: result}
-	kind, record := KindCompleted, EndRecord{Result: result}
+	end := &run.End{Status: Completed, Result: result}
+	kind, record := KindCompleted, run.EndRecord{Result: result}
 	switch {
 	case next != nil:
 		if isJoined(err) && !m.replay.expects() {
-			m.refuseCode(invalid("the workflow has returned ContinueAsNew joined with another error, which the next run would lose: "+
+			m.refuseCode(run.Invalid("the workflow has returned ContinueAsNew joined with another error, which the next run would lose: "+
 				"handle that error, or return it alone: %v", err))
 			return
 		}
 		var input json.RawMessage
 		input, err = m.nextInput(next)
 		if err == nil {
-			kind, record = KindContinued, EndRecord{Input: input}
-			end = &End{Status: Continued, Next: &Start{Type: m.def.name, Version: next.version, Input: input}}
+			kind, record = KindContinued, run.EndRecord{Input: input}
+			end = &run.End{Status: Continued, Next: &Start{Type: m.def.name, Version: next.Version, Input: input}}
 			for _, s := range m.unread {
 				end.Signals = append(end.Signals, Signal{Name: s.Name, Input: s.Input})
 			}
@@ -135,16 +127,16 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 		m.noteUnsentEnd(err)
 		fallthrough
 	case err != nil:
-		e := toRecorded(err)
-		kind, record = KindFailed, EndRecord{Error: e}
-		end = &End{Status: Failed, Err: e}
+		e := run.ToRecorded(err)
+		kind, record = KindFailed, run.EndRecord{Error: e}
+		end = &run.End{Status: Failed, Err: e}
 		if m.cancelled && e.Type == ErrorCanceled {
 			kind, end.Status = KindCanceled, Canceled
 		}
 		record.Compensated = m.hasCompensated()
 	}
 	m.co.leaveIfAbandoned()
-	m.endAt = m.emit(kind, mustMarshal(record), *end)
+	m.endAt = m.emit(kind, run.MustMarshal(record), *end)
 	m.end = end
 }
 
@@ -156,17 +148,17 @@ func (m *machine) acceptsInput(got reflect.Type) bool {
 	return got == want || isAny && !m.replay.recorded(KindFailed, 0)
 }
 
-func (m *machine) nextInput(next *continued) (json.RawMessage, error) {
-	if got := reflect.TypeOf(next.input); next.version == 0 && !m.acceptsInput(got) {
+func (m *machine) nextInput(next *run.Continuation) (json.RawMessage, error) {
+	if got := reflect.TypeOf(next.Input); next.Version == 0 && !m.acceptsInput(got) {
 		return nil, &Error{Type: ErrorInvalid, Message: fmt.Sprintf("the input to continue with is a %v and not a %v", got, m.def.input)}
 	}
 	reader := lossless.SameType
-	if next.version == 0 && reflect.TypeOf(next.input) != m.def.input {
+	if next.Version == 0 && reflect.TypeOf(next.Input) != m.def.input {
 		reader = lossless.Untyped
 	}
-	input, err := m.encodeSent("input to continue with", next.input, reader)
-	if size := len(input) + len(m.begun.Memo); err == nil && size > maxPayload {
-		return nil, tooLarge("input to continue with, and the memo that goes along", size, maxPayload)
+	input, err := m.encodeSent("input to continue with", next.Input, reader)
+	if size := len(input) + len(m.begun.Memo); err == nil && size > run.MaxPayload {
+		return nil, run.TooLarge("input to continue with, and the memo that goes along", size, run.MaxPayload)
 	}
 	return input, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -26,7 +27,7 @@ func (w *world) storedIDs(id string) (n int) {
 // refuseAdvances makes the cluster unavailable to workers until the returned function is called.
 func (w *world) refuseAdvances(from uint64) (allow func()) {
 	var allowed atomic.Bool
-	w.OnAdvance(func(a *workflows.Advance) (fate workflowstest.Fate) {
+	w.OnAdvance(func(a *run.Advance) (fate workflowstest.Fate) {
 		if a.Advance >= from && !allowed.Load() {
 			fate.Refuse = event.Errorf(event.CodeUnavailable, "try again")
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -38,7 +39,7 @@ func TestTheClusterLearnsThatARunBeginsByWaiting(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				got := ""
-				w.OnAdvance(func(a *workflows.Advance) workflowstest.Fate {
+				w.OnAdvance(func(a *run.Advance) workflowstest.Fate {
 					got += fmt.Sprintf("busy %t, signals %v", a.Busy, a.Signals)
 					return workflowstest.Fate{}
 				})

@@ -10,8 +10,9 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/errortext"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/workflows/internal/errortext"
 	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
@@ -103,11 +104,11 @@ type foreignStart struct {
 
 // news tells the SDK that an operation has ended, that an update has arrived, or that the run is canceled.
 type news struct {
-	Seq    uint64          `json:"seq,omitempty"`
-	Value  json.RawMessage `json:"value,omitempty"`
-	Error  *Error          `json:"error,omitempty"`
-	Update *UpdateReceived `json:"update,omitempty"`
-	Cancel *foreignCancel  `json:"cancel,omitempty"`
+	Seq    uint64              `json:"seq,omitempty"`
+	Value  json.RawMessage     `json:"value,omitempty"`
+	Error  *Error              `json:"error,omitempty"`
+	Update *run.UpdateReceived `json:"update,omitempty"`
+	Cancel *foreignCancel      `json:"cancel,omitempty"`
 }
 
 type foreignCancel struct {
@@ -132,7 +133,7 @@ func (c *foreignCode) run() {
 			c.guesses.add(t)
 			return
 		}
-		if body := mustMarshal(t); !c.wentAhead(body) && m.halt == nil {
+		if body := run.MustMarshal(t); !c.wentAhead(body) && m.halt == nil {
 			c.copy.Send("turn", body)
 		}
 		for more := true; more && m.halt == nil; {
@@ -187,7 +188,7 @@ func (c *foreignCode) receive() *foreign.Did {
 }
 
 func (c *foreignCode) crash(reason, typ, text, stack string) {
-	c.m.fail(&fault{reason: reason, details: newStackDetails(text, []byte(stack)), err: &Error{Type: typ, Message: errortext.Cut(text, maxMessage)}})
+	c.m.fail(&fault{reason: reason, details: newStackDetails(text, []byte(stack)), err: &Error{Type: typ, Message: errortext.Cut(text, run.MaxMessage)}})
 }
 
 // execute executes the commands in an SDK's answer, and reports whether another part of the answer follows.
@@ -238,15 +239,15 @@ func (c *foreignCode) watch(o *op, bytes int) {
 }
 
 func newsOf(o *op) news {
-	n := news{Seq: o.seq, Value: o.result, Error: toError(o.err)}
+	n := news{Seq: o.seq, Value: o.result, Error: run.ToError(o.err)}
 	if e, ok := o.value.(event.Recorded); ok {
 		n.Value = e.AppendJSON(nil)
 	}
 	if number, ok := o.value.(uint64); ok && o.opened.kind == KindRunStarted {
-		n.Value = mustMarshal(map[string]string{"id": identityOf(o.opened.data).ID, "number": strconv.FormatUint(number, 10)})
+		n.Value = run.MustMarshal(map[string]string{"id": identityOf(o.opened.data).ID, "number": strconv.FormatUint(number, 10)})
 	}
 	if o.kind == opRequest && len(n.Value) > 0 && !jsonvalue.Valid(n.Value) {
-		n.Value, n.Error = nil, invalid("result of %s: is no JSON", o.name)
+		n.Value, n.Error = nil, run.Invalid("result of %s: is no JSON", o.name)
 	}
 	return n
 }
@@ -255,9 +256,9 @@ func newsOf(o *op) news {
 // The error is an *Error.
 func (c *foreignCode) look(kind, name string, input json.RawMessage) (json.RawMessage, error) {
 	if len(input) > 0 && !jsonvalue.Valid(input) {
-		return nil, invalid("input of %s %s: is no JSON", kind, name)
+		return nil, run.Invalid("input of %s %s: is no JSON", kind, name)
 	}
-	c.copy.Send("look", mustMarshal(struct {
+	c.copy.Send("look", run.MustMarshal(struct {
 		Kind  string          `json:"kind"`
 		Name  string          `json:"name"`
 		Input json.RawMessage `json:"input,omitempty"`
@@ -266,30 +267,30 @@ func (c *foreignCode) look(kind, name string, input json.RawMessage) (json.RawMe
 	d := c.receive()
 	switch {
 	case c.m.halt != halted:
-		return nil, toError(c.m.halt.err)
+		return nil, run.ToError(c.m.halt.err)
 	case d.More:
 		c.crash(reasonPanic, ErrorPanic, "the SDK has split its answer to a look", "")
 		return nil, errors.New("the worker's answer is not in the protocol")
 	case d.Error != nil:
-		return nil, toRecorded(errorOf(d.Error))
+		return nil, run.ToRecorded(errorOf(d.Error))
 	}
-	return encode("result of "+kind+" "+name, valueOf(d.Value))
+	return run.Encode("result of "+kind+" "+name, valueOf(d.Value))
 }
 
 // errorOf converts an SDK's error. If the SDK has sent none, it returns a generic error.
 func errorOf(e *foreign.Error) *Error {
 	if e == nil {
-		return &Error{Type: anonymous}
+		return &Error{Type: run.Anonymous}
 	}
 	made := &Error{Type: e.Type, Message: e.Message, Details: e.Details, Final: e.Final}
-	made.Type = cmp.Or(made.Type, anonymous)
+	made.Type = cmp.Or(made.Type, run.Anonymous)
 	if string(made.Details) == "null" {
 		made.Details = nil
 	}
 	if made.Details != nil {
-		made.Details = mustMarshal(made.Details) // encode again, to get the size that a history would store
+		made.Details = run.MustMarshal(made.Details) // encode again, to get the size that a history would store
 	}
-	return made.bounded()
+	return run.Bounded(made)
 }
 
 // valueOf prepares raw JSON for the function encode. An absent value becomes struct{}{}, which encode turns

@@ -11,8 +11,9 @@ import (
 	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/errortext"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // The method do executes an SDK's command through the Go API. The flag says whether the command answers replayed
@@ -112,7 +113,7 @@ func (c *foreignCode) spawn(do *foreign.Command) *op {
 	err := decodeOption("attributes", do.Attributes, (*lossless.Attributes)(&options.Attributes))
 	if s := do.With; s != nil && err == nil {
 		options.Signal = &Signal{Name: s.Name}
-		options.Signal.Input, err = encode("input of signal "+s.Name, valueOf(s.Input))
+		options.Signal.Input, err = run.Encode("input of signal "+s.Name, valueOf(s.Input))
 	}
 	if err != nil {
 		return c.refuse(opSend, "", err)
@@ -132,10 +133,10 @@ func queueOf(q *foreign.Queue) *Queue {
 	if q == nil {
 		return nil
 	}
-	return &Queue{q.Name, Limits{
+	return run.NewQueue(q.Name, Limits{
 		AtOnce: q.AtOnce, AtOncePerKey: q.AtOncePerKey, Rate: q.Rate, RatePerKey: q.RatePerKey, Per: q.PerMs.Duration(),
 		MaxWaiting: q.MaxWaiting, AlarmAfter: q.AlarmAfterMs.Duration(),
-	}}
+	})
 }
 
 // refuse starts an operation and fails it at once. So even an invalid operation uses a sequence number.
@@ -147,8 +148,8 @@ func (c *foreignCode) refuse(kind opKind, name string, err error) *op {
 
 // decodeOption decodes a filter or attributes. It limits their size, because they need far more memory than their JSON.
 func decodeOption(what string, data json.RawMessage, into any) error {
-	if len(data) > 2*maxAttributes {
-		return tooLarge(what, len(data), 2*maxAttributes)
+	if len(data) > 2*run.MaxAttributes {
+		return run.TooLarge(what, len(data), 2*run.MaxAttributes)
 	}
 	if err := decode(data, into); err != nil {
 		return undecodable(what, err)
@@ -173,22 +174,22 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 	m := c.m
 	var result json.RawMessage
 	var err error
-	var next *continued
+	var next *run.Continuation
 	m.oversize.undoable = do.Undoable
 	switch do.Op {
 	case "return":
-		result, err = encode("result of workflow "+m.def.name, valueOf(do.Value))
+		result, err = run.Encode("result of workflow "+m.def.name, valueOf(do.Value))
 		m.noteUnsentEnd(err)
 	case "fail":
 		err = errorOf(do.Error)
 	case "continue":
-		next = &continued{do.Value, do.Version}
+		next = &run.Continuation{Input: do.Value, Version: do.Version}
 	case "crash":
 		if do.Signal == "" {
 			c.crash(reasonPanic, ErrorPanic, gist.AsException(do.Message), do.Stack)
 			return true
 		}
-		e := invalid("%s", errortext.Cut(do.Message, maxMessage))
+		e := run.Invalid("%s", errortext.Cut(do.Message, run.MaxMessage))
 		m.fail(&fault{reason: reasonSignal, details: signalDetails{e.Message, errortext.Cut(do.Signal, event.MaxNameBytes)}, err: e})
 		return true
 	default:
@@ -210,7 +211,7 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	case "cancel":
 		if o := m.ops[do.Seq]; o != nil && (!o.canceled || o.kind == opStep && do.TimedOut && !o.timedOut) && o.kind != opSend {
 			do.Message = cmp.Or(do.Message, "by the workflow's code")
-			o.cancel(canceled(note(do.Message)))
+			o.cancel(run.Cancellation(run.NoteText(do.Message)))
 			o.timedOut = do.TimedOut
 		}
 	case "clock":
@@ -255,7 +256,7 @@ func (c *foreignCode) version(do *foreign.Command, replay bool) {
 		return
 	}
 	if marked || !replay {
-		c.m.emit(KindVersionMarked, mustMarshal(VersionRecord{do.Name, do.Is}), nil)
+		c.m.emit(KindVersionMarked, run.MustMarshal(run.VersionRecord{Change: do.Name, Version: do.Is}), nil)
 	}
 	if c.m.halt == nil {
 		c.m.checkVersion(do.Name, do.Is, do.Min, do.Max)
@@ -265,7 +266,7 @@ func (c *foreignCode) version(do *foreign.Command, replay bool) {
 // marksOf returns the results of Version that these history records contain, by the name of the change.
 func marksOf(records []recorded) (marks map[string]int) {
 	for _, r := range records {
-		var v VersionRecord
+		var v run.VersionRecord
 		if r.kind == KindVersionMarked && decode(r.data, &v) == nil {
 			if marks == nil {
 				marks = map[string]int{}
@@ -281,9 +282,9 @@ func (c *foreignCode) answer(do *foreign.Command) {
 		panic(fmt.Sprintf("the run has no open update %.200q", do.ID))
 	}
 	if do.Error != nil {
-		c.m.answer(do.ID, nil, toRecorded(errorOf(do.Error)))
+		c.m.answer(do.ID, nil, run.ToRecorded(errorOf(do.Error)))
 		return
 	}
-	result, err := encode("result of update "+do.ID, valueOf(do.Value))
-	c.m.answer(do.ID, result, toError(err))
+	result, err := run.Encode("result of update "+do.ID, valueOf(do.Value))
+	c.m.answer(do.ID, result, run.ToError(err))
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // guesses speeds up the replay of a workflow in another language. It predicts from the history which messages the
@@ -155,7 +156,7 @@ func (g *guesses) prepare(r recorded, records []recorded) input {
 	case KindStarted, KindSignal, KindUpdate, KindCancelRequested:
 		return in
 	case KindStepCompleted, KindStepFailed, KindStepResolved:
-		var step StepRecord
+		var step run.StepRecord
 		if decode(r.data, &step) != nil || step.RetryIn != "" || step.Blocks || step.Seq == 0 {
 			return silent
 		}
@@ -233,7 +234,7 @@ func (g *guesses) send() {
 		return
 	}
 	for len(g.planned) > 0 && g.limit != 0 && len(g.sent) < aheadEvents && g.sentBytes < aheadBytes {
-		body := mustMarshal(&g.planned[0])
+		body := run.MustMarshal(&g.planned[0])
 		g.planned[0], g.planned = foreignTurn{}, g.planned[1:]
 		g.sent, g.sentBytes = append(g.sent, body), g.sentBytes+len(body)
 		g.limit--

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows/internal/errortext"
+	"github.com/edri-io/edri/internal/format/run/errortext"
 )
 
 // A replay of a workflow in another language would cost one round trip for each turn, which is a message with

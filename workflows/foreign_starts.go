@@ -1,11 +1,15 @@
 package workflows
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/edri-io/edri/internal/format/run"
+)
 
 // beginStarts is called before a commit is sent. It reports false if the commit records the start of an
 // at-most-once step, and the SDK's host is about to stop. The commit is then left to the next host.
 // A run that has already recorded a start may go on, because its step begins only after these commits.
-func (r *live) beginStarts(a *Advance) bool {
+func (r *live) beginStarts(a *run.Advance) bool {
 	if r.foreign == nil || r.starting != nil || !slices.ContainsFunc(a.Records, isStart) {
 		return true
 	}
@@ -52,7 +56,7 @@ func (t *task) postpone() {
 	now, committed := t.r.h.clock.Now(), make(chan struct{})
 	t.r.post(func() {
 		t.leave()
-		res := &result{seq: t.seq, attempt: t.attempt, began: now, ended: now, err: canceled(notUnderWay), postponed: true}
+		res := &result{seq: t.seq, attempt: t.attempt, began: now, ended: now, err: run.Cancellation(notUnderWay), postponed: true}
 		t.r.results = append(t.r.results, res)
 	})
 	t.r.afterCommit(func() { close(committed) })

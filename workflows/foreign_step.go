@@ -8,9 +8,10 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/errortext"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // foreignStep returns a step whose function runs in the SDK.
@@ -42,17 +43,17 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	a.Why = func() string { return whyCanceled(context.Cause(ctx)) }
-	a.RefuseBeat = func(why *foreign.Error) { stop(refusedResult{errorOf(why)}) }
+	a.RefuseBeat = func(why *foreign.Error) { stop(run.RefusedResult{Err: errorOf(why)}) }
 	a.Beat = func(details json.RawMessage) {
 		if string(details) == "null" {
 			details = nil
 		}
 		if err := Heartbeat(ctx, valueOf(details)); err != nil {
-			stop(refusedResult{Final(err)})
+			stop(run.RefusedResult{Err: Final(err)})
 		}
 	}
 	r, err := t.r.foreign.Attempt(ctx, a)
-	refused, isRefused := errors.AsType[refusedResult](context.Cause(ctx))
+	refused, isRefused := errors.AsType[run.RefusedResult](context.Cause(ctx))
 	switch {
 	case isRefused && (err != nil || r.Error != nil): // a step that has succeeded needs no details
 		return nil, refused
@@ -61,28 +62,28 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	case r.Error != nil && r.Error.Type == ErrorCanceled && ctx.Err() != nil:
 		return nil, ctx.Err()
 	case r.Error != nil && r.CutOff:
-		return nil, timeoutError(timeoutHeartbeat)
+		return nil, run.TimeoutError(timeoutHeartbeat)
 	case r.Error != nil && r.Error.Type == ErrorCanceled && t.attached && t.step.options.anyTimeout() != "":
 		// The SDK was connected to another host process before. That host interrupted the attempt for a
 		// timeout, and was lost before it committed the failure.
-		return nil, timeoutError(t.step.options.anyTimeout())
+		return nil, run.TimeoutError(t.step.options.anyTimeout())
 	case r.Error != nil && r.Pause:
-		return nil, refusedResult{errorOf(r.Error)}
+		return nil, run.RefusedResult{Err: errorOf(r.Error)}
 	case r.Error != nil:
 		failure := errorOf(r.Error)
-		failure.stack = errortext.Cut(r.Stack, errortext.MaxStack)
+		run.NotesOf(failure).Stack = errortext.Cut(r.Stack, errortext.MaxStack)
 		if r.RetryMs != nil {
-			failure.retryIn = max(r.RetryMs.Duration(), time.Millisecond)
+			run.NotesOf(failure).RetryIn = max(r.RetryMs.Duration(), time.Millisecond)
 		}
 		return nil, failure
 	case r.HasEffects():
-		effects, err := managers.DecodeForeignEffects(r, sourceOf(t.r.run.Type))
+		effects, err := managers.DecodeForeignEffects(r, run.SourceOf(t.r.run.Type))
 		if err != nil {
 			return nil, invalidEffects("effects", err)
 		}
 		t.effects = effects
 	}
-	return encode("result of step "+t.step.name, valueOf(r.Value))
+	return run.Encode("result of step "+t.step.name, valueOf(r.Value))
 }
 
 // anyTimeout guesses which timeout made an earlier host process interrupt an attempt. It returns the timeout's
@@ -102,9 +103,9 @@ func (o *StepOptions) anyTimeout() string {
 
 func whyCanceled(cause error) string {
 	switch {
-	case errors.As(cause, new(timeoutError)):
+	case errors.As(cause, new(run.TimeoutError)):
 		return foreign.Timeout
-	case errors.Is(cause, errStepCanceled), errors.As(cause, new(refusedResult)):
+	case errors.Is(cause, errStepCanceled), errors.As(cause, new(run.RefusedResult)):
 		return foreign.Canceled
 	case errors.Is(cause, errShutdown):
 		return foreign.Shutdown

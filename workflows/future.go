@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
@@ -204,7 +205,7 @@ func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 		m.co.leaveIfAbandoned()
 		if err != nil {
 			m.unfinished.passOn(o, err)
-			failure := m.coroutineError(err)
+			failure := run.CoroutineError(err, m)
 			m.noteBranchFailure(o, failure)
 			o.resolve(nil, failure)
 			return

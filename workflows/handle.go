@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // StartOptions say how a run is started. The zero StartOptions are the defaults.
@@ -119,7 +120,7 @@ func (r RunOf[Out]) Result(ctx context.Context) (Out, error) {
 
 // encodeOutside encodes a value as JSON for a caller that is not workflow code, such as a client that starts a run.
 func encodeOutside(what string, v any) ([]byte, error) {
-	data, err := encode(what, v)
+	data, err := run.Encode(what, v)
 	if err != nil {
 		return nil, lossless.Refused{Err: outside(err)}
 	}

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
@@ -113,7 +114,7 @@ func (m *machine) defersUpdates() bool {
 func (m *machine) query(name string, input json.RawMessage) (json.RawMessage, *Error) {
 	if m.code != nil {
 		result, err := m.code.look("query", name, input)
-		return result, toError(err)
+		return result, run.ToError(err)
 	}
 	handle := m.queries[name]
 	if handle == nil {
@@ -128,16 +129,16 @@ func (m *machine) query(name string, input json.RawMessage) (json.RawMessage, *E
 		return nil, err
 	}
 	if !utf8.Valid(result) { // the stream to the leader could not carry invalid UTF-8
-		return nil, invalid("result of query %s: is not UTF-8", name)
+		return nil, run.Invalid("result of query %s: is not UTF-8", name)
 	}
 	return result, nil
 }
 
 // reject calls the validator of an update. It returns nil if the update is accepted.
-func (m *machine) reject(u UpdateReceived) *Error {
+func (m *machine) reject(u run.UpdateReceived) *Error {
 	if m.code != nil {
 		_, err := m.code.look("update", u.Name, u.Input)
-		return toError(err)
+		return run.ToError(err)
 	}
 	handler, ok := m.updates[u.Name]
 	if !ok {
@@ -149,15 +150,15 @@ func (m *machine) reject(u UpdateReceived) *Error {
 // look calls f in read-only mode: f must neither change the run nor wait.
 func (m *machine) look(f func() error) *Error {
 	if m.code != nil {
-		return toRecorded(f())
+		return run.ToRecorded(f())
 	}
 	var err *Error
-	panicked, _ := m.co.look(func() { err = toRecorded(f()) }) // the error's methods may panic too
+	panicked, _ := m.co.look(func() { err = run.ToRecorded(f()) }) // the error's methods may panic too
 	if m.co.stuck {
 		if m.halt == nil {
 			m.stuck()
 		}
-		return toError(m.halt.err)
+		return run.ToError(m.halt.err)
 	}
 	if panicked != nil {
 		return &Error{Type: ErrorPanic, Message: fmt.Sprint(panicked)}
@@ -175,7 +176,7 @@ func unknownHandler[T any](what, name string, known map[string]T) *Error {
 }
 
 // applyUpdate starts the handler of an update that was accepted.
-func (m *machine) applyUpdate(u UpdateReceived) {
+func (m *machine) applyUpdate(u run.UpdateReceived) {
 	m.drainsUpdates = false
 	m.openUpdates = append(m.openUpdates, u.ID)
 	if m.code != nil {
@@ -190,7 +191,7 @@ func (m *machine) applyUpdate(u UpdateReceived) {
 		if ok {
 			result, err = handler.handle(Context{m.root}, u.Input)
 		}
-		failure := toRecorded(err)
+		failure := run.ToRecorded(err)
 		m.co.leaveIfAbandoned()
 		if failure != nil && failure.Type == ErrorCanceled && m.branches.stopping && !m.cancelled {
 			return // answerOpenUpdates answers the update when the run ends
@@ -201,8 +202,8 @@ func (m *machine) applyUpdate(u UpdateReceived) {
 
 func (m *machine) answer(id string, result json.RawMessage, err *Error) {
 	m.openUpdates = slices.DeleteFunc(m.openUpdates, func(s string) bool { return s == id })
-	data := mustMarshal(UpdateRecord{ID: id, Result: result, Error: err})
-	m.emit(KindUpdateCompleted, data, FinishUpdate{ID: id, Result: result, Err: err})
+	data := run.MustMarshal(run.UpdateRecord{ID: id, Result: result, Error: err})
+	m.emit(KindUpdateCompleted, data, run.FinishUpdate{ID: id, Result: result, Err: err})
 }
 
 // answerOpenUpdates fails all updates that have no answer when the run ends.

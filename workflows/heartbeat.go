@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
@@ -40,7 +41,7 @@ func Heartbeat(ctx context.Context, details any) error {
 	if details == nil {
 		return nil
 	}
-	data, err := encodeWithin("details of a heartbeat", details, maxHeartbeat)
+	data, err := run.EncodeWithin("details of a heartbeat", details, maxHeartbeat)
 	if err != nil || data == nil {
 		return err
 	}
@@ -48,7 +49,7 @@ func Heartbeat(ctx context.Context, details any) error {
 		return err
 	}
 	if depth := jsonvalue.Nesting(data); depth > maxHeartbeatNesting {
-		return invalid("details of a heartbeat: arrays and objects nest %d levels deep, and the limit is %d", depth, maxHeartbeatNesting)
+		return run.Invalid("details of a heartbeat: arrays and objects nest %d levels deep, and the limit is %d", depth, maxHeartbeatNesting)
 	}
 	t.setDetails(data)
 	return nil

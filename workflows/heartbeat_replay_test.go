@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 var afterHeartbeats = []string{
@@ -49,7 +50,7 @@ func atWork(t *testing.T, history []string) *live {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newLive(newHost(runner, nil), waits.def, &Assign{Run: Run{ID: "r", Number: 1, Type: "waits", Version: 1, Rules: replayrules.EachInput}})
+	r := newLive(newHost(runner, nil), waits.def, &run.Assign{Run: run.Run{ID: "r", Number: 1, Type: "waits", Version: 1, Rules: replayrules.EachInput}})
 	r.events = told(history...)
 	if !r.load() {
 		t.Fatal("the history is not replayed")
@@ -61,7 +62,7 @@ func atWork(t *testing.T, history []string) *live {
 func TestHeartbeatsLeaveRoomInTheHistory(t *testing.T) {
 	t.Parallel()
 	r := atWork(t, afterHeartbeats[:1])
-	beat := func() *Advance {
+	beat := func() *run.Advance {
 		r.results = []*result{{seq: 1, attempt: 1, began: time.Unix(1, 0), ended: time.Unix(2, 0), heartbeat: []byte("1"), goesOn: true}}
 		return r.advance()
 	}

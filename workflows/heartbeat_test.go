@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -26,7 +27,7 @@ func (w *world) heartbeats(id string) (details []string) {
 		w.Fatal(err)
 	}
 	for _, e := range w.Recorded(r.Number) {
-		var s workflows.StepRecord
+		var s run.StepRecord
 		if e.Type != workflows.HistoryPrefix+workflows.KindStepHeartbeat {
 			continue
 		}
@@ -209,7 +210,7 @@ func TestDetailsAroundACrash(t *testing.T) {
 			inWorld(t, func(w *world) {
 				advances := 0
 				met := make(chan struct{})
-				w.OnAdvance(func(a *workflows.Advance) workflowstest.Fate {
+				w.OnAdvance(func(a *run.Advance) workflowstest.Fate {
 					if a.Records[0].Kind != workflows.KindStepHeartbeat {
 						return workflowstest.Fate{}
 					}
@@ -249,7 +250,7 @@ func TestDetailsThatWaitAreTheLast(t *testing.T) {
 	step := counting(200, func(int) {})
 	inWorld(t, func(w *world) {
 		began := time.Now()
-		w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+		w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 			if time.Since(began) < 2*time.Minute && a.Records[0].Kind == workflows.KindStepHeartbeat {
 				f.Refuse = event.Errorf(event.CodeOverloaded, "not now")
 			}
@@ -285,7 +286,7 @@ func TestDetailsOutliveARefusalOfAnotherStepsEffects(t *testing.T) {
 	})
 	inWorld(t, func(w *world) {
 		began := time.Now()
-		w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+		w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 			switch {
 			case time.Since(began) < 3*time.Second: // so that both results share a commit
 				f.Refuse = event.Errorf(event.CodeOverloaded, "later")

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -148,7 +149,7 @@ func readHistory(t *testing.T, file string) (flow string, history []event.Record
 		}
 		history = append(history, e)
 	}
-	var begun workflows.Started
+	var begun run.Started
 	if err := json.Unmarshal(history[0].Data, &begun); err != nil {
 		t.Fatalf("%s: %v", file, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/base/release"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows/internal/clustertime"
 	"github.com/edri-io/edri/workflows/internal/goroutines"
@@ -66,7 +67,7 @@ type host struct {
 	leaderless outage.Outage
 
 	mu      sync.Mutex
-	session Session // nil while disconnected
+	session run.Session // nil while disconnected
 	runs    map[uint64]*live
 	idle    *list.List // idle runs (*live), the most recently used first
 	load    load
@@ -142,7 +143,7 @@ func isClosedClient(err error) bool {
 
 // connect opens a session with the leader, which lasts until the caller calls the returned function. The session
 // outlives ctx and the contexts of steps, because canceled steps may still have results to commit.
-func (h *host) connect(ctx context.Context) (s Session, end func(), err error) {
+func (h *host) connect(ctx context.Context) (s run.Session, end func(), err error) {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
 	unlink := context.AfterFunc(ctx, end)
 	s, err = h.cluster.Work(life, h.asWorker())
@@ -157,24 +158,24 @@ func (h *host) connect(ctx context.Context) (s Session, end func(), err error) {
 	return s, end, nil
 }
 
-func (h *host) asWorker() Worker {
+func (h *host) asWorker() run.Worker {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.load.begin()
-	w := Worker{Name: h.cfg.Name, SDK: "go " + release.Version, Rules: replayrules.Newest, Epoch: h.epoch, Credits: max(0, h.cfg.CacheSize-len(h.runs))}
+	w := run.Worker{Name: h.cfg.Name, SDK: "go " + release.Version, Rules: replayrules.Newest, Epoch: h.epoch, Credits: max(0, h.cfg.CacheSize-len(h.runs))}
 	w.FirstRules = replayrules.Newest
 	for name := range h.defs {
 		w.Workflows = append(w.Workflows, name)
 	}
 	slices.SortFunc(w.Workflows, func(a, b Workflow) int { return cmp.Compare(a.Type, b.Type) })
 	for number, r := range h.runs {
-		w.Held = append(w.Held, Held{Number: number, Advance: r.committed.Load()})
+		w.Held = append(w.Held, run.Held{Number: number, Advance: r.committed.Load()})
 	}
 	return w
 }
 
 // serve handles the leader's messages in one session, until the session or ctx ends.
-func (h *host) serve(ctx context.Context, s Session) {
+func (h *host) serve(ctx context.Context, s run.Session) {
 	h.begin(s)
 	ended := make(chan struct{})
 	go func() {
@@ -202,7 +203,7 @@ func (h *host) serve(ctx context.Context, s Session) {
 	if _, ok := s.(nearby); ok {
 		tick.Stop()
 	} else {
-		h.send(Reply{Alive: true}) // running steps need the answer soon; see task_timeouts.go
+		h.send(run.Reply{Alive: true}) // running steps need the answer soon; see task_timeouts.go
 	}
 	for {
 		select {
@@ -211,7 +212,7 @@ func (h *host) serve(ctx context.Context, s Session) {
 			s.Close(false)
 			return
 		case <-tick.C:
-			h.send(Reply{Alive: true})
+			h.send(run.Reply{Alive: true})
 		case <-ctx.Done():
 			h.finishTasks(s, ended, tick)
 			s.Close(true)
@@ -223,7 +224,7 @@ func (h *host) serve(ctx context.Context, s Session) {
 }
 
 // begin makes s the current session with the leader, and resends the messages that the leader may not have received.
-func (h *host) begin(s Session) {
+func (h *host) begin(s run.Session) {
 	h.mu.Lock()
 	h.session = s
 	h.tellLoadLocked()
@@ -239,7 +240,7 @@ func (h *host) begin(s Session) {
 }
 
 // send sends a reply to the leader. If there is no session, the reply is dropped.
-func (h *host) send(r Reply) {
+func (h *host) send(r run.Reply) {
 	h.mu.Lock()
 	s := h.session
 	h.tellLoadLocked()
@@ -253,12 +254,12 @@ func (h *host) send(r Reply) {
 // and release runs in a loop until its last step has ended.
 func (h *host) giveCredit() {
 	if !h.isClosing() {
-		h.send(Reply{Credits: 1})
+		h.send(run.Reply{Credits: 1})
 	}
 }
 
 // finishTasks is called when the worker stops. It gives running steps time to finish and to commit their results.
-func (h *host) finishTasks(s Session, ended <-chan struct{}, tick *time.Ticker) {
+func (h *host) finishTasks(s run.Session, ended <-chan struct{}, tick *time.Ticker) {
 	h.mu.Lock()
 	h.closing = true
 	runs := slices.Collect(maps.Values(h.runs))
@@ -279,7 +280,7 @@ func (h *host) finishTasks(s Session, ended <-chan struct{}, tick *time.Ticker) 
 		case <-ended:
 			return
 		case <-tick.C:
-			h.send(Reply{Alive: true})
+			h.send(run.Reply{Alive: true})
 		case <-grace.C:
 			// Cancel the steps, and give them another grace period to return their results.
 			h.stop(errShutdown)

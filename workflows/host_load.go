@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // The leader prefers workers with free slots. A slot is room for one running step. So a worker reports its
@@ -14,11 +16,11 @@ import (
 // load tracks what the leader knows about a worker's load. host.mu guards it.
 type load struct {
 	assigned uint64 // number of runs that were assigned in this session
-	told     Load
+	told     run.Load
 }
 
 // begin resets the counts before a new session with the leader.
-func (l *load) begin() { l.assigned, l.told = 0, Load{} }
+func (l *load) begin() { l.assigned, l.told = 0, run.Load{} }
 
 // updateLoad updates the run's share of the worker's load: the number of its steps that are running or waiting to run.
 func (r *live) updateLoad() {
@@ -40,9 +42,9 @@ func (h *host) countAssigned() {
 	h.load.assigned++
 }
 
-func (h *host) loadLocked() Load {
+func (h *host) loadLocked() run.Load {
 	// Also count step functions that no run waits for any more, if they still count toward Config.Steps.
-	return Load{Slots: h.cfg.Steps, Steps: max(int(h.wanted.Load()+h.abandoned.withSlot.Load()), len(h.slots)), Assigned: h.load.assigned}
+	return run.Load{Slots: h.cfg.Steps, Steps: max(int(h.wanted.Load()+h.abandoned.withSlot.Load()), len(h.slots)), Assigned: h.load.assigned}
 }
 
 // tellLoad reports the worker's load to the leader, if the leader's estimate is too far off.
@@ -57,21 +59,11 @@ func (h *host) tellLoadLocked() {
 		return
 	}
 	now, told := h.loadLocked(), h.load.told
-	if told.Slots > 0 && !now.needsReport(told.Steps+int(now.Assigned-told.Assigned)) {
+	if told.Slots > 0 && !now.NeedsReport(told.Steps+int(now.Assigned-told.Assigned)) {
 		return
 	}
 	h.load.told = now
-	h.session.Send(Reply{Load: &now}) // send under mu, so that reports stay in order
-}
-
-// needsReport reports whether the worker must send its load to the leader. The argument is the number of steps that
-// the leader believes the worker to have.
-//
-// A report is needed if the leader is wrong about whether the worker has room for a step. A full worker also
-// reports if the leader's number is off by more than an eighth.
-func (l *Load) needsReport(believed int) bool {
-	more, less := max(l.Steps, believed), min(l.Steps, believed)
-	return more >= l.Slots && (less < l.Slots || (more-less)*8 > more)
+	h.session.Send(run.Reply{Load: &now}) // send under mu, so that reports stay in order
 }
 
 // These values of task.state say whether an attempt still waits, has begun, or was withdrawn before it began.
@@ -132,9 +124,9 @@ func (t *task) awaitSlot() bool {
 	case <-t.hostStops():
 		t.postpone()
 	case <-late:
-		t.report(nil, timeoutError(timeoutScheduleToStart))
+		t.report(nil, run.TimeoutError(timeoutScheduleToStart))
 	case <-over:
-		t.report(nil, timeoutError(timeoutScheduleToClose))
+		t.report(nil, run.TimeoutError(timeoutScheduleToClose))
 	case <-t.ctx.Done():
 		t.report(nil, context.Cause(t.ctx))
 	}
@@ -168,11 +160,11 @@ func (r *live) drain() {
 }
 
 // giveBack returns runs to the leader, the oldest first, if all their steps are still waiting for room on this worker.
-func (h *host) giveBack(g *GiveBack) {
+func (h *host) giveBack(g *run.GiveBack) {
 	h.mu.Lock()
 	var runs []*live
 	for _, r := range h.runs {
-		if r.waits.Load() > 0 && slices.Contains(g.Workflows, Workflow{r.run.Type, r.run.Version}) {
+		if r.waits.Load() > 0 && slices.Contains(g.Workflows, Workflow{Type: r.run.Type, Version: r.run.Version}) {
 			runs = append(runs, r)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -17,24 +18,24 @@ import (
 type tapped struct {
 	*workflowstest.Cluster
 	mu       sync.Mutex
-	says     chan workflows.Message // to the worker
-	loads    []workflows.Load
+	says     chan run.Message // to the worker
+	loads    []run.Load
 	released []uint64
 }
 
 type tap struct {
-	workflows.Session
+	run.Session
 	c        *tapped
-	received chan []workflows.Message
+	received chan []run.Message
 	ended    chan error
 }
 
-func (c *tapped) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+func (c *tapped) Work(ctx context.Context, w run.Worker) (run.Session, error) {
 	s, err := c.Cluster.Work(ctx, w)
 	if err != nil {
 		return nil, err
 	}
-	t := &tap{Session: s, c: c, received: make(chan []workflows.Message), ended: make(chan error, 1)}
+	t := &tap{Session: s, c: c, received: make(chan []run.Message), ended: make(chan error, 1)}
 	go func() {
 		for {
 			messages, err := s.Receive()
@@ -48,10 +49,10 @@ func (c *tapped) Work(ctx context.Context, w workflows.Worker) (workflows.Sessio
 	return t, nil
 }
 
-func (t *tap) Receive() ([]workflows.Message, error) {
+func (t *tap) Receive() ([]run.Message, error) {
 	select {
 	case m := <-t.c.says:
-		return []workflows.Message{m}, nil
+		return []run.Message{m}, nil
 	case messages := <-t.received:
 		return messages, nil
 	case err := <-t.ended:
@@ -59,7 +60,7 @@ func (t *tap) Receive() ([]workflows.Message, error) {
 	}
 }
 
-func (t *tap) Send(r workflows.Reply) {
+func (t *tap) Send(r run.Reply) {
 	t.c.mu.Lock()
 	if r.Load != nil {
 		t.c.loads = append(t.c.loads, *r.Load)
@@ -112,7 +113,7 @@ func TestWorkerTellsAndGivesBackWhatWaitsForASlot(t *testing.T) {
 			}
 			return again.Do(ctx, id)
 		})
-		c := &tapped{Cluster: workflowstest.NewCluster(), says: make(chan workflows.Message)}
+		c := &tapped{Cluster: workflowstest.NewCluster(), says: make(chan run.Message)}
 		runner, err := workflows.NewRunner(workflows.Config{Steps: 1}, flow)
 		if err != nil {
 			t.Fatal(err)
@@ -156,7 +157,7 @@ func TestWorkerTellsAndGivesBackWhatWaitsForASlot(t *testing.T) {
 			}
 		}
 		ask := func(most int, version uint32) {
-			c.says <- workflows.Message{GiveBack: &workflows.GiveBack{Most: most, Workflows: []workflows.Workflow{{Type: "work", Version: version}}}}
+			c.says <- run.Message{GiveBack: &run.GiveBack{Most: most, Workflows: []workflows.Workflow{{Type: "work", Version: version}}}}
 		}
 		ask(9, 2)
 		released("asked for others")

@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // query answers a query, from the run in memory if possible, and by a replay otherwise.
-func (h *host) query(q *Query) {
+func (h *host) query(q *run.Query) {
 	h.mu.Lock()
 	r := h.runs[q.Run.Number]
 	h.mu.Unlock()
@@ -22,7 +23,7 @@ func (h *host) query(q *Query) {
 }
 
 // queryCopy answers a query from a separate replay of the run, which it then discards.
-func (h *host) queryCopy(q *Query) {
+func (h *host) queryCopy(q *run.Query) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.closing {
@@ -30,32 +31,32 @@ func (h *host) queryCopy(q *Query) {
 	}
 	h.turns.Start(func() {
 		result, err := h.replayQuery(q)
-		h.send(Reply{Answer: &Answer{ID: q.ID, Result: result, Err: err}})
+		h.send(run.Reply{Answer: &run.Answer{ID: q.ID, Result: result, Err: err}})
 	})
 }
 
-func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
-	def := h.defs[Workflow{q.Run.Type, q.Run.Version}]
+func (h *host) replayQuery(q *run.Query) (json.RawMessage, *Error) {
+	def := h.defs[Workflow{Type: q.Run.Type, Version: q.Run.Version}]
 	if def == nil {
 		return nil, &Error{Type: ErrorNotFound, Message: fmt.Sprintf("the worker has no version %d of workflow %s", q.Run.Version, q.Run.Type)}
 	}
-	run := q.Run
-	run.Rules = run.rules()
+	of := q.Run
+	of.Rules = of.ReplayRules()
 	if q.Name == replayrules.TrialQuery && len(q.Input) > 0 {
-		return h.answerTrial(def, run, q.Input)
+		return h.answerTrial(def, of, q.Input)
 	}
 	if q.Name == replayrules.RepairQuery && len(q.Input) > 0 {
-		return h.answerRepair(def, run, q)
+		return h.answerRepair(def, of, q)
 	}
 	now := h.clock.Now()
-	m := newMachine(def, run, h.cfg.StuckAfter)
+	m := newMachine(def, of, h.cfg.StuckAfter)
 	result, err := h.answerAt(m, q, now)
-	if !m.readClock || q.Name == QueryOpenSteps {
+	if !m.readClock || q.Name == run.QueryOpenSteps {
 		return result, err
 	}
 	// The workflow's code has read a time that is not recorded, and the real run will read a different time. So
 	// replay again with another clock value, and answer the query only if both replays give the same result.
-	other, otherErr := h.answerAt(newMachine(def, run, h.cfg.StuckAfter), q, now.Add(otherTime))
+	other, otherErr := h.answerAt(newMachine(def, of, h.cfg.StuckAfter), q, now.Add(otherTime))
 	if !bytes.Equal(result, other) || (err == nil) != (otherErr == nil) {
 		return nil, &Error{Type: replayrules.TooEarly}
 	}
@@ -67,26 +68,26 @@ const otherTime = 400*24*time.Hour + time.Hour + time.Minute + 1_001_001_001
 
 // answerAt replays a run in m, and answers a query. The workflow's code sees the given time for inputs that it has
 // not handled before.
-func (h *host) answerAt(m *machine, q *Query, now time.Time) (json.RawMessage, *Error) {
+func (h *host) answerAt(m *machine, q *run.Query, now time.Time) (json.RawMessage, *Error) {
 	h.countWhileStuck(m)
 	defer h.closeMachine(m)
 	h.stats.replays.Add(1)
 	if err := h.loadRepairs(m, &m.run); err != nil {
-		return nil, toError(err)
+		return nil, run.ToError(err)
 	}
 	if err := m.replayAll(h.cluster.History(h.base, q.Run.ID, q.Run.History), now); err != nil {
-		return nil, toError(err)
+		return nil, run.ToError(err)
 	}
 	m.previewEntries(q.Entries, now)
 	if m.halt != nil {
-		return nil, toError(m.halt.err)
+		return nil, run.ToError(m.halt.err)
 	}
 	return m.respond(q.Name, q.Input)
 }
 
 // previewEntries calls the workflow's code with the inputs that no worker has consumed yet, so that a query
 // reflects them. It skips updates, because they may still be refused.
-func (m *machine) previewEntries(entries []Entry, now time.Time) {
+func (m *machine) previewEntries(entries []run.Entry, now time.Time) {
 	if m.run.Rules >= replayrules.AllInputs && !m.halted() {
 		m.callAt(now)
 	}
@@ -107,21 +108,21 @@ func (m *machine) previewEntries(entries []Entry, now time.Time) {
 }
 
 // knows reports whether the worker has already received all the given inputs of the run from the leader.
-func (r *live) knows(entries []Entry) bool {
+func (r *live) knows(entries []run.Entry) bool {
 	n := len(entries)
 	return n == 0 || entries[n-1].Number < r.next
 }
 
 // query answers a query from the run's state in memory, if that state is up to date and fully committed.
 // Otherwise it uses a replay.
-func (r *live) query(q *Query) {
+func (r *live) query(q *run.Query) {
 	if r.m == nil || r.m.halted() || r.m.call.open || r.sent != nil || !r.knows(q.Entries) ||
 		len(r.m.left)+len(r.entries)+len(r.results)+len(r.front) > 0 {
 		r.h.queryCopy(q)
 		return
 	}
 	result, err := r.m.respond(q.Name, q.Input)
-	r.h.send(Reply{Answer: &Answer{ID: q.ID, Result: result, Err: err}})
+	r.h.send(run.Reply{Answer: &run.Answer{ID: q.ID, Result: result, Err: err}})
 	if r.m.halt != nil {
 		r.release("a query does not give way") // do not block the run for a stuck query
 	}

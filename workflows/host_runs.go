@@ -1,7 +1,9 @@
 package workflows
 
+import "github.com/edri-io/edri/internal/format/run"
+
 // receive handles a message from the leader.
-func (h *host) receive(m *Message) {
+func (h *host) receive(m *run.Message) {
 	switch {
 	case m.Assign != nil:
 		h.countAssigned()
@@ -28,7 +30,7 @@ func (h *host) receive(m *Message) {
 	}
 }
 
-func (h *host) revoke(m *Revoke) {
+func (h *host) revoke(m *run.Revoke) {
 	h.mu.Lock()
 	r := h.runs[m.Number]
 	h.mu.Unlock()
@@ -51,8 +53,8 @@ func (h *host) postToRun(number uint64, f func(*live)) {
 }
 
 // assign accepts a run from the leader, or gives it back if the worker cannot run it.
-func (h *host) assign(a *Assign) {
-	def := h.defs[Workflow{a.Run.Type, a.Run.Version}]
+func (h *host) assign(a *run.Assign) {
+	def := h.defs[Workflow{Type: a.Run.Type, Version: a.Run.Version}]
 	h.mu.Lock()
 	r := h.runs[a.Run.Number]
 	closing := h.closing
@@ -64,7 +66,7 @@ func (h *host) assign(a *Assign) {
 		h.forget(r) // the old instance of the run is already shutting down
 	}
 	if def == nil || closing {
-		h.send(Reply{Release: &Release{a.Run.Number}})
+		h.send(run.Reply{Release: &run.Release{Number: a.Run.Number}})
 		h.giveCredit()
 		return
 	}

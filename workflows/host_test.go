@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -19,16 +20,16 @@ type leaderless struct {
 	sessions int
 }
 
-func (c *leaderless) Work(context.Context, workflows.Worker) (workflows.Session, error) {
+func (c *leaderless) Work(context.Context, run.Worker) (run.Session, error) {
 	c.sessions++
 	return c, nil
 }
 
-func (*leaderless) Receive() ([]workflows.Message, error) {
+func (*leaderless) Receive() ([]run.Message, error) {
 	return nil, event.Errorf(event.CodeNotLeader, "no leader is known")
 }
-func (*leaderless) Send(workflows.Reply) {}
-func (*leaderless) Close(bool)           {}
+func (*leaderless) Send(run.Reply) {}
+func (*leaderless) Close(bool)     {}
 
 func TestAWorkerWithoutALeaderTriesOftenAndWarnsRarely(t *testing.T) {
 	t.Parallel()
@@ -57,16 +58,16 @@ type restarted struct {
 	answered bool
 }
 
-func (c *restarted) Work(context.Context, workflows.Worker) (workflows.Session, error) {
+func (c *restarted) Work(context.Context, run.Worker) (run.Session, error) {
 	c.sessions++
 	c.answered = false
 	return c, nil
 }
 
-func (c *restarted) Receive() ([]workflows.Message, error) {
+func (c *restarted) Receive() ([]run.Message, error) {
 	if !c.answered {
 		c.answered = true
-		return []workflows.Message{{}}, nil
+		return []run.Message{{}}, nil
 	}
 	time.Sleep(time.Minute)
 	return nil, event.Errorf(event.CodeUnavailable, "the node is stopping")

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
@@ -36,14 +37,14 @@ type live struct {
 
 	place *list.Element // the run's element in host.idle, or nil; guarded by host.mu
 
-	run    Run              // id, number, type and version never change
+	run    run.Run          // id, number, type and version never change
 	events []event.Recorded // the start of the history, which the leader sent with the run
 	m      *machine         // executes the run's code; nil until a replay has built it
 	front  []pending        // inputs of a discarded commit, which the code gets first
 	// These fields queue the inputs that the workflow's code has not got yet. Inputs from the cluster (entries) are
 	// ordered by number, and the worker tracks which number must follow (next). The results of steps have their own
 	// list.
-	entries []Entry
+	entries []run.Entry
 	results []*result
 	next    uint64
 	tasks   map[uint64]*task // steps that are running or waiting to run, by sequence number
@@ -54,7 +55,7 @@ type live struct {
 	recording idRecording
 	onCommit  []func() // callbacks that wait for a commit; see afterCommit
 
-	sent    *Advance
+	sent    *run.Advance
 	batch   []pending // the inputs of the commit in progress
 	retry   *time.Timer
 	pauses  timing.Backoff // backoff for retrying a replay or a commit
@@ -100,14 +101,14 @@ type mail struct{ do, gone func() }
 // pending is an input that is not in the history yet: a message from the cluster, such as a signal, or a step's
 // result.
 type pending struct {
-	entry  *Entry
+	entry  *run.Entry
 	result *result
 }
 
-func newLive(h *host, def *definition, a *Assign) *live {
+func newLive(h *host, def *definition, a *run.Assign) *live {
 	r := &live{h: h, def: def, run: a.Run, tasks: make(map[uint64]*task), steps: 1}
 	r.pauses = timing.Backoff{First: firstRetry, Max: longestRetry}
-	r.run.Rules = a.Run.rules()
+	r.run.Rules = a.Run.ReplayRules()
 	if def.worker != nil {
 		r.foreign = def.worker.Hold(a.Run.Number, a.Run.ID, def.name, def.version)
 	}
@@ -220,7 +221,7 @@ func (h *host) isClosing() bool {
 }
 
 // assigned initializes the run from the leader's assignment.
-func (r *live) assigned(a *Assign) {
+func (r *live) assigned(a *run.Assign) {
 	r.events = a.Events
 	r.committed.Store(a.Run.Advance)
 	r.next = a.Run.Entry + 1
@@ -232,7 +233,7 @@ func (r *live) assigned(a *Assign) {
 }
 
 // assignedAgain handles a new leader's assignment of a run that this worker already holds.
-func (r *live) assignedAgain(a *Assign) {
+func (r *live) assignedAgain(a *run.Assign) {
 	switch {
 	case a.Run.Advance <= r.run.Advance || r.sent != nil:
 		// The worker resends any unanswered commit. The leader's answer shows whether this worker or
@@ -247,7 +248,7 @@ func (r *live) assignedAgain(a *Assign) {
 
 // take queues the run's new inputs from the leader, and skips duplicates. If their numbers have a gap, it returns
 // the run to the leader.
-func (r *live) take(entries []Entry) {
+func (r *live) take(entries []run.Entry) {
 	r.h.markActive(r)
 	r.evicted = false
 	for _, e := range entries {
@@ -341,7 +342,7 @@ func (r *live) release(why string) {
 	r.h.cfg.Logger.Debug("run is released", "run", r.run.ID, "reason", why)
 	if r.end() {
 		// Tell the leader only after r.end, because the leader may assign the run again at once.
-		r.h.send(Reply{Release: &Release{r.run.Number}})
+		r.h.send(run.Reply{Release: &run.Release{Number: r.run.Number}})
 		r.h.giveCredit()
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -22,7 +23,7 @@ const (
 
 // advance passes the waiting inputs, such as signals and step results, to the workflow's code. It returns
 // the progress to commit, or nil if there is nothing to commit.
-func (r *live) advance() *Advance {
+func (r *live) advance() *run.Advance {
 	m := r.m
 	a := r.newAdvance()
 	m.checkStrayGoroutine()
@@ -55,7 +56,7 @@ func (r *live) advance() *Advance {
 		a.Busy = m.underway > 0 || m.call.open
 		m.stillBlocks()
 		if len(m.blocks) > 0 {
-			a.Block = &Block{Reason: reasonStepFailed, Details: mustMarshal(m.blocks)}
+			a.Block = &Block{Reason: reasonStepFailed, Details: run.MustMarshal(m.blocks)}
 			m.blocks = nil
 		}
 	}
@@ -64,7 +65,7 @@ func (r *live) advance() *Advance {
 		r.noteChangedInputs(a)
 	}
 	if last := lastEventOf(a.Records); more && last != nil && m.rules() >= replayrules.Defaults07 {
-		last.addWords(ids.MoreFollows)
+		last.AddWords(ids.MoreFollows)
 	}
 	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !r.beginsByWaiting(a) {
 		r.forgetBatch()
@@ -94,11 +95,11 @@ func (r *live) recordable() int {
 	return len(m.out)
 }
 
-func isStart(r Record) bool { return r.Kind == KindStepStarted }
+func isStart(r run.Record) bool { return r.Kind == KindStepStarted }
 
 // beginsByWaiting reports whether the worker must send its first commit for a run even without history records. Until
 // that commit, the cluster assumes that the run is busy, and does not know which signals the run waits for.
-func (r *live) beginsByWaiting(a *Advance) bool {
+func (r *live) beginsByWaiting(a *run.Advance) bool {
 	if r.run.Advance > 0 || r.m.halted() {
 		return false
 	}
@@ -108,7 +109,7 @@ func (r *live) beginsByWaiting(a *Advance) bool {
 // callOnce runs the workflow's code once with all waiting inputs. If the inputs from the run's inbox need
 // several commits, the code runs only when the last of these commits is built. Inputs that would overtake an update
 // wait for the next commit.
-func (r *live) callOnce(a *Advance) {
+func (r *live) callOnce(a *run.Advance) {
 	m := r.m
 	if m.halted() || !m.call.open && len(m.left)+len(r.front)+len(r.entries)+len(r.results) == 0 {
 		return
@@ -144,8 +145,8 @@ func (r *live) callOnce(a *Advance) {
 	}
 }
 
-func (r *live) newAdvance() *Advance {
-	a := &Advance{
+func (r *live) newAdvance() *run.Advance {
+	a := &run.Advance{
 		Run: r.run.ID, Number: r.run.Number, Advance: r.run.Advance + 1, Nonce: rand.Uint64(),
 		Unreceived: r.unreceived, UnreceivedBytes: r.unreceivedBytes,
 	}
@@ -159,9 +160,9 @@ func (r *live) newAdvance() *Advance {
 }
 
 // endOf returns the End command in a commit of a run's progress, or nil if the commit does not end the run.
-func endOf(a *Advance) *End {
+func endOf(a *run.Advance) *run.End {
 	for i := range a.Records {
-		if end, ok := a.Records[i].Do.(End); ok {
+		if end, ok := a.Records[i].Do.(run.End); ok {
 			return &end
 		}
 	}
@@ -171,7 +172,7 @@ func endOf(a *Advance) *End {
 // reportHalt is called when the workflow's code cannot continue. It makes the next commit pause the run, or
 // fail the run after a panic if Options.PanicFails is set. A paused run is marked as busy, so that a worker
 // runs its code after a resume even without a new input.
-func (r *live) reportHalt(a *Advance) {
+func (r *live) reportHalt(a *run.Advance) {
 	f := r.m.halt
 	if f.reason == reasonDivergence && !f.keepsInputs {
 		// The code may differ at inputs that the replay has left for this call, as after a retry. If the history cannot be
@@ -180,10 +181,10 @@ func (r *live) reportHalt(a *Advance) {
 		a.Records, a.Effects = nil, managers.Effects{}
 	}
 	if f.reason == reasonPanic && r.def.options.PanicFails {
-		e := toError(f.err)
-		a.Records = append(a.Records, Record{
-			Kind: KindFailed, Time: r.m.now, Data: mustMarshal(EndRecord{Error: e}),
-			Do: End{Status: Failed, Err: e, Insist: true},
+		e := run.ToError(f.err)
+		a.Records = append(a.Records, run.Record{
+			Kind: KindFailed, Time: r.m.now, Data: run.MustMarshal(run.EndRecord{Error: e}),
+			Do: run.End{Status: Failed, Err: e, Insist: true},
 		})
 		return
 	}
@@ -193,12 +194,12 @@ func (r *live) reportHalt(a *Advance) {
 // insistOnEnd sets End.Insist, which ends the run although its inbox has unread inputs. It does so if the
 // workflow's code can no longer see these inputs. For a run that follows replayrules.AllInputs it always
 // does so, because the cluster refuses the commit if the code has missed an important input.
-func (r *live) insistOnEnd(a *Advance) {
+func (r *live) insistOnEnd(a *run.Advance) {
 	if !r.insist && len(r.entries) == 0 && r.run.Rules < replayrules.AllInputs {
 		return
 	}
 	for i := range a.Records {
-		if end, ok := a.Records[i].Do.(End); ok {
+		if end, ok := a.Records[i].Do.(run.End); ok {
 			end.Insist = true
 			a.Records[i].Do = end
 		}
@@ -233,7 +234,7 @@ func (r *live) startAndCancelSteps() (again bool) {
 			r.results = append(r.results, r.resultOf(o, outcomeUnknown(o.name)))
 			again = true
 		case o.canceled:
-			r.results = append(r.results, r.resultOf(o, canceled(notUnderWay)))
+			r.results = append(r.results, r.resultOf(o, run.Cancellation(notUnderWay)))
 			again = true
 		case o.step.once() && len(r.m.out) > 0:
 			// The step must wait until its start is recorded; see recordable.

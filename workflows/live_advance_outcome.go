@@ -6,6 +6,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // resend sends the run's pending commit to the leader, if there is one. It is safe to repeat, because the
@@ -15,11 +16,11 @@ func (r *live) resend() {
 		return
 	}
 	r.updateLoad()
-	r.h.send(Reply{Advance: r.sent})
+	r.h.send(run.Reply{Advance: r.sent})
 }
 
 // advanced handles the leader's answer to a commit of the run's progress.
-func (r *live) advanced(a *Advanced) {
+func (r *live) advanced(a *run.Advanced) {
 	if r.sent == nil || a.Advance != r.sent.Advance {
 		return // a second answer to a commit that was resent
 	}
@@ -41,7 +42,7 @@ func (r *live) advanced(a *Advanced) {
 		if record.Entry > 0 {
 			r.run.Entry = record.Entry
 		}
-		if await, ok := record.Do.(AwaitEvent); ok && await.Filter != nil {
+		if await, ok := record.Do.(run.AwaitEvent); ok && await.Filter != nil {
 			for _, warning := range await.Filter.Warnings() {
 				r.h.cfg.reporter().Warn(warnings.DoubtfulWait, "run may wait for an event that never comes", "run", r.run.ID, "workflow", r.run.Type, "type", await.Type, "warning", warning)
 			}
@@ -67,7 +68,7 @@ func (r *live) advanced(a *Advanced) {
 
 func (r *live) logBlock(b *Block) {
 	if r.m != nil && r.m.halt != nil {
-		if d, ok := r.m.halt.details.(*Divergence); ok && d.question != nil {
+		if d, ok := r.m.halt.details.(*Divergence); ok && run.Question(d) != nil {
 			// The worker does not know whether the cluster had an answer.
 			r.h.cfg.Logger.Warn("the code has changed an unfinished call, so the run is paused unless an answer covers the change",
 				"run", r.run.ID, "workflow", r.run.Type, "recorded", d.Recorded, "asked", d.Asked, "remedy", d.Remedy)
@@ -89,7 +90,7 @@ func (r *live) clearAdvance() {
 }
 
 // extend updates the worker's copy of the history's last revision, after a commit has added records.
-func (r *live) extend(a *Advance, end event.Revision) {
+func (r *live) extend(a *run.Advance, end event.Revision) {
 	if len(r.run.History) == 0 {
 		r.run.History = []Range{{From: 1, To: 1}}
 	}
@@ -185,7 +186,7 @@ func (r *live) blockInstead(err *event.Error) {
 	r.refusedOnce = true
 	r.sent = r.newAdvance()
 	r.sent.Busy = true // the code must get the inputs again after a resume
-	r.sent.Block = &Block{Reason: string(err.Code), Details: mustMarshal(Note{Reason: err.Message})}
+	r.sent.Block = &Block{Reason: string(err.Code), Details: run.MustMarshal(run.Note{Reason: err.Message})}
 	r.draining = true
 	r.resend()
 }

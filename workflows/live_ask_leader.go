@@ -1,6 +1,9 @@
 package workflows
 
-import "github.com/edri-io/edri/internal/format/replayrules"
+import (
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
+)
 
 // Runs that follow replayrules.AllInputs have this guarantee: when the workflow's code gets a step's result, it
 // also sees every signal that was acknowledged before the step returned. Such a signal may still be on its way from
@@ -28,12 +31,12 @@ func (r *live) asksFirst() bool {
 // leader answers.
 func (r *live) ask() {
 	r.asking, r.asked = true, len(r.results)
-	r.h.send(Reply{Ask: &Ask{r.run.Number}})
+	r.h.send(run.Reply{Ask: &run.Ask{Number: r.run.Number}})
 }
 
 // mayBeTruncated reports whether the leader may have sent only some of a newly assigned run's waiting inputs,
 // because they are so many or so large.
-func mayBeTruncated(entries []Entry) bool {
+func mayBeTruncated(entries []run.Entry) bool {
 	bytes := 0
 	for i := range entries {
 		bytes += len(entries[i].Data)
@@ -73,7 +76,7 @@ func (r *live) resendToNewLeader() {
 	if r.asking {
 		r.ask()
 	}
-	if r.sent != nil && r.sent.sure {
+	if r.sent != nil && r.sent.Sure {
 		again := *r.sent
 		again.Strict = true // the old leader's answer no longer counts, so check for missed signals
 		r.sent = &again

@@ -1,25 +1,12 @@
 package workflows
 
-// When a run continues as new, its unreceived signals go to the next run. A few are sent with the End command. They
-// become part of the next run's first event, so its code has them from the start.
-//
-// The rest are sent in commits before the end, in batches that fit a commit. All these signals are in the history,
-// so another worker can restart the transfer.
-const (
-	maxEndSignals     = 400
-	maxEndSignalBytes = 256 << 10
-	maxCarry          = 500
-	maxCarryBytes     = 512 << 10
-)
-
-// size estimates the length of a signal in JSON.
-func (s *Signal) size() int { return 2*len(s.Name) + len(s.Input) + 24 }
+import "github.com/edri-io/edri/internal/format/run"
 
 // within returns the length of the longest prefix of signals that stays within the given count and the given size.
 func within(signals []Signal, most, mostBytes int) int {
 	n := 0
 	for bytes := 0; n < len(signals) && n < most; n++ {
-		bytes += signals[n].size()
+		bytes += run.SignalSize(&signals[n])
 		if bytes > mostBytes {
 			break
 		}
@@ -31,27 +18,27 @@ func within(signals []Signal, most, mostBytes int) int {
 //
 // If the other signals need earlier commits, the number is also limited by the space in the next run's first event.
 // The argument is the space that the run's metadata (memo) takes there.
-func (e *End) withEnd(memo int) int {
-	n := within(e.Signals, maxEndSignals, maxEndSignalBytes)
+func withEnd(e *run.End, memo int) int {
+	n := within(e.Signals, run.MaxEndSignals, run.MaxEndSignalBytes)
 	if n == len(e.Signals) {
 		return n // signals that do not fit into the first event are added after it
 	}
-	return within(e.Signals[:n], n, min(maxEndSignalBytes, maxPayload-len(e.Next.Input)-memo-maxAttributes))
+	return within(e.Signals[:n], n, min(run.MaxEndSignalBytes, run.MaxPayload-len(e.Next.Input)-memo-run.MaxAttributes))
 }
 
 // sendAhead delays the end of a run that continues as new, while unread signals must still be passed to the
 // next run. It removes the End command from the commit, and reports whether it did. If the commit is then
 // empty, sendAhead adds the next batch of signals.
-func (r *live) sendAhead(a *Advance) bool {
+func (r *live) sendAhead(a *run.Advance) bool {
 	last := len(a.Records) - 1
 	if last < 0 {
 		return false
 	}
-	end, ok := a.Records[last].Do.(End)
+	end, ok := a.Records[last].Do.(run.End)
 	if !ok || len(end.Signals) == 0 {
 		return false
 	}
-	n := end.withEnd(len(r.m.begun.Memo))
+	n := withEnd(&end, len(r.m.begun.Memo))
 	ahead := end.Signals[n:]
 	switch {
 	case len(ahead) == 0:
@@ -65,7 +52,7 @@ func (r *live) sendAhead(a *Advance) bool {
 	r.m.out = a.Records[last:]
 	a.Records = a.Records[:last:last]
 	if last == 0 {
-		n := max(1, within(ahead[r.ahead:], maxCarry, maxCarryBytes))
+		n := max(1, within(ahead[r.ahead:], run.MaxCarry, run.MaxCarryBytes))
 		a.CarryFrom, a.Carry = r.ahead, ahead[r.ahead:r.ahead+n]
 	}
 	return true
@@ -75,7 +62,7 @@ func (r *live) sendAhead(a *Advance) bool {
 func (m *machine) unreceived() (signals, bytes int) {
 	for i := range m.unread {
 		s := Signal{Name: m.unread[i].Name, Input: m.unread[i].Input}
-		bytes += s.size()
+		bytes += run.SignalSize(&s)
 	}
 	return len(m.unread), bytes
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -59,8 +60,8 @@ func TestSignalsGoAheadOfAContinuation(t *testing.T) {
 			inWorld(t, func(w *world) {
 				nth, ends := 0, 0
 				lost := make(chan struct{}, 1)
-				w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
-					end := slices.ContainsFunc(a.Records, func(r workflows.Record) bool { return r.Kind == workflows.KindContinued })
+				w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
+					end := slices.ContainsFunc(a.Records, func(r run.Record) bool { return r.Kind == workflows.KindContinued })
 					if !end && len(a.Carry) == 0 {
 						return f
 					}
@@ -122,7 +123,7 @@ func carried(list []workflows.Signal) (n int) {
 func TestFewSignalsGoWithTheEnd(t *testing.T) {
 	slow.Test(t)
 	inWorld(t, func(w *world) {
-		w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+		w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 			if len(a.Carry) > 0 {
 				t.Errorf("%d signals go ahead", len(a.Carry))
 			}
@@ -146,7 +147,7 @@ func TestFewSignalsGoWithTheEnd(t *testing.T) {
 func TestAdvancesTellWhatWasNotReceived(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var told [2]atomic.Int64
-		w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+		w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 			told[0].Store(int64(a.Unreceived))
 			told[1].Store(int64(a.UnreceivedBytes))
 			return f

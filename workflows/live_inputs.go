@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -33,7 +34,7 @@ func (r *live) hasRoom(bytes int) bool { return len(r.m.out) < maxFedRecords && 
 
 // giveNext gives the workflow's code the next input, if there is one, and returns how many bytes the input
 // adds to the run's next commit.
-func (r *live) giveNext(a *Advance) (bytes int, ok bool) {
+func (r *live) giveNext(a *run.Advance) (bytes int, ok bool) {
 	p := pending{result: r.nextJudgement()}
 	if p.result == nil {
 		p, ok = r.nextInput(a)
@@ -47,19 +48,19 @@ func (r *live) giveNext(a *Advance) (bytes int, ok bool) {
 		r.giveEntry(p.entry)
 	} else {
 		r.giveResult(p.result, a)
-		bytes = effectsSize(&p.result.effects)
+		bytes = run.EffectsSize(&p.result.effects)
 	}
 	for i := range r.m.out[before:] {
-		bytes += r.m.out[before+i].size()
+		bytes += r.m.out[before+i].Size()
 	}
 	return bytes, true
 }
 
 // nextInput takes the run's next waiting input. Inbox entries, such as signals, come before step results, so that the
 // workflow's code sees the entries before a result ends the run. One commit may contain the effects of only one step.
-func (r *live) nextInput(a *Advance) (p pending, ok bool) {
+func (r *live) nextInput(a *run.Advance) (p pending, ok bool) {
 	fits := func(res *result) bool {
-		return len(r.batch) == 0 || !res.hasEffects() || !hasEffects(&a.Effects) && effectsSize(&res.effects) < maxFedBytes
+		return len(r.batch) == 0 || !res.hasEffects() || !hasEffects(&a.Effects) && run.EffectsSize(&res.effects) < maxFedBytes
 	}
 	switch {
 	case len(r.front) > 0:
@@ -73,7 +74,7 @@ func (r *live) nextInput(a *Advance) (p pending, ok bool) {
 		r.results = r.results[1:]
 		if r.sure > 0 {
 			r.sure--
-			a.sure = true
+			a.Sure = true
 		} else {
 			a.Strict = r.run.Rules >= replayrules.AllInputs
 		}
@@ -83,8 +84,8 @@ func (r *live) nextInput(a *Advance) (p pending, ok bool) {
 	return p, true
 }
 
-func (r *live) giveEntry(e *Entry) {
-	record := Record{Entry: e.Number, Kind: e.Kind, Time: e.Time, Data: e.Data}
+func (r *live) giveEntry(e *run.Entry) {
+	record := run.Record{Entry: e.Number, Kind: e.Kind, Time: e.Time, Data: e.Data}
 	if e.Kind == KindWorkerLost && r.lossIsStale() {
 		record.Reject = &Error{Type: ErrorWorkerLost, Message: "the worker was lost before the step began"}
 	}
@@ -93,7 +94,7 @@ func (r *live) giveEntry(e *Entry) {
 
 // giveResult passes the result or the heartbeat of a step's attempt to the workflow's code. It does nothing
 // if the run no longer waits for that attempt.
-func (r *live) giveResult(res *result, a *Advance) {
+func (r *live) giveResult(res *result, a *run.Advance) {
 	o := r.m.ops[res.seq]
 	if o == nil || o.kind != opStep || o.state != opAsked || o.attempt != res.attempt {
 		return
@@ -101,11 +102,11 @@ func (r *live) giveResult(res *result, a *Advance) {
 	if r.repeatAfterConflict(o, res) {
 		return
 	}
-	rec := StepRecord{Seq: res.seq, Name: o.name, Attempt: res.attempt, Started: res.began, Result: res.out, Error: o.attemptError(res.err), Suspect: res.suspect}
+	rec := run.StepRecord{Seq: res.seq, Name: o.name, Attempt: res.attempt, Started: res.began, Result: res.out, Error: o.attemptError(res.err), Suspect: res.suspect}
 	if res.suspect == suspectSpared {
 		rec.Attempt = o.sparedAttempt()
 	}
-	record := Record{Kind: KindStepCompleted, Time: res.ended}
+	record := run.Record{Kind: KindStepCompleted, Time: res.ended}
 	if at := r.m.call.at; !at.IsZero() {
 		record.Time = at // so the time that the workflow's code sees needs no separate record
 	}
@@ -116,16 +117,16 @@ func (r *live) giveResult(res *result, a *Advance) {
 		record.Kind, rec.Heartbeat = KindStepHeartbeat, res.heartbeat
 	case res.postponed && !o.canceled:
 		// The timer raises the attempt's number again, so the step loses no attempt.
-		record.Kind, record.Do = KindStepFailed, SetTimer{o.seq, time.Millisecond}
+		record.Kind, record.Do = KindStepFailed, run.SetTimer{Seq: o.seq, After: time.Millisecond}
 		rec.Attempt, rec.Error, rec.RetryIn = res.attempt-1, res.err, time.Millisecond.String()
 	case res.err != nil:
-		record.Kind, rec.Stack = KindStepFailed, res.err.stack
+		record.Kind, rec.Stack = KindStepFailed, run.NotesOf(res.err).Stack
 		record.Do = failStep(&rec, o, res)
-		rec.Error = rec.Error.withLargeResultsAdvice(o)
+		rec.Error = withLargeResultsAdvice(rec.Error, o)
 		if record.Do == nil && !rec.Blocks {
 			rec.Asked = r.m.seq
 		}
-		if timer, ok := record.Do.(SetTimer); ok && o.step.options.Retry.Attempts == 0 && r.m.events >= maxAskedEvents {
+		if timer, ok := record.Do.(run.SetTimer); ok && o.step.options.Retry.Attempts == 0 && r.m.events >= maxAskedEvents {
 			// The history is nearly full. Keep retrying the step, but do not record its failures.
 			r.begin(o, &unrecordedRetry{after: timer.After, heartbeat: res.heartbeat})
 			return
@@ -142,11 +143,11 @@ func (r *live) giveResult(res *result, a *Advance) {
 
 // failStep decides whether a failed attempt is retried, blocks the run or fails the step, and writes the decision
 // into rec. It returns the timer for the retry, or nil.
-func failStep(rec *StepRecord, o *op, res *result) Command {
+func failStep(rec *run.StepRecord, o *op, res *result) run.Command {
 	options := &o.step.options
 	wait, again := options.Retry.again(o.countedAttempts(res), rec.Error, rand.Float64)
-	if res.err.retryIn > 0 {
-		wait = min(max(res.err.retryIn, time.Millisecond), maxTimer)
+	if run.NotesOf(res.err).RetryIn > 0 {
+		wait = min(max(run.NotesOf(res.err).RetryIn, time.Millisecond), run.MaxTimer)
 	}
 	if res.suspect == suspectBlamed {
 		wait = o.suspicion.blameWait()
@@ -159,15 +160,15 @@ func failStep(rec *StepRecord, o *op, res *result) Command {
 	}
 	final := rec.Error.Final || slices.Contains(options.Retry.NonRetryable, rec.Error.Type)
 	switch {
-	case o.m.settles() && res.err.refusesResultOf(o):
+	case o.m.settles() && refusesResultOf(res.err, o):
 		rec.Error, rec.Blocks, rec.Heartbeat = res.err, true, res.heartbeat // no code could undo the step's work
 	case o.canceled:
-		rec.Blocks = res.pauses && rec.Error.refusesResultOf(o)
+		rec.Blocks = res.pauses && refusesResultOf(rec.Error, o)
 	case again && res.suspect == suspectBlamed && o.suspicion.blames+1 >= maxBlames:
 		rec.Blocks = true
 	case again:
 		rec.RetryIn, rec.Heartbeat = wait.String(), res.heartbeat
-		return SetTimer{o.seq, wait}
+		return run.SetTimer{Seq: o.seq, After: wait}
 	case res.pauses, res.lasting && options.Retry.failsAfter(ErrorRefused) == 0, !final && options.Retry.Exhausted == Pause:
 		rec.Blocks, rec.Heartbeat = true, res.heartbeat
 	}

@@ -1,6 +1,10 @@
 package workflows
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/edri-io/edri/internal/format/run"
+)
 
 // A query or an assignment that was posted to a run while it went is not lost.
 func TestWhatIsPostedToARunThatGoesIsTold(t *testing.T) {
@@ -10,7 +14,7 @@ func TestWhatIsPostedToARunThatGoesIsTold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newLive(newHost(runner, nil), f.def, &Assign{Run: Run{ID: "r", Number: 1}})
+	r := newLive(newHost(runner, nil), f.def, &run.Assign{Run: run.Run{ID: "r", Number: 1}})
 	r.active = true // as if a goroutine were at it
 	var done, gone int
 	r.post(r.drop)

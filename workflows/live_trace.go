@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
@@ -68,7 +69,7 @@ func (r *live) spanAttributes(more ...slog.Attr) []slog.Attr {
 
 // endPeriod ends the run's tracing span, if it has one. The argument is the commit that has ended or blocked the
 // run, or nil.
-func (r *live) endPeriod(committed *Advance) {
+func (r *live) endPeriod(committed *run.Advance) {
 	if r.trace == nil || r.trace.span == nil {
 		return
 	}
@@ -88,7 +89,7 @@ func (r *live) endPeriod(committed *Advance) {
 }
 
 // traceAdvance adds the run's trace context to a new commit, and to the events that the workflow's code sends in it.
-func (r *live) traceAdvance(a *Advance) {
+func (r *live) traceAdvance(a *run.Advance) {
 	trace := r.traceNow()
 	if trace.IsZero() {
 		return
@@ -96,10 +97,10 @@ func (r *live) traceAdvance(a *Advance) {
 	a.TraceParent, a.TraceState = trace.Parent, trace.State
 	for i := range a.Records {
 		switch c := a.Records[i].Do.(type) {
-		case SendRequest:
+		case run.SendRequest:
 			trace.Fill(&c.Event)
 			a.Records[i].Do = c
-		case Send:
+		case run.Send:
 			if c.Later != nil {
 				trace.Fill(&c.Later.Event)
 			}

@@ -2,7 +2,6 @@ package workflows
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -39,14 +39,14 @@ const (
 // runs on coroutines.
 type machine struct {
 	def *definition
-	run Run // the run as it was when this machine was created
+	run run.Run // the run as it was when this machine was created
 	co  *coroutines
 	// If the workflow is in another language, this connection to its SDK replaces the coroutines. It is nil for Go
 	// code.
 	code *foreignCode
 
 	// The state that the workflow's code reads and changes.
-	begun       Started
+	begun       run.Started
 	position    event.Position // position of the run's first event
 	now         time.Time
 	call        call       // the current or next call of the code
@@ -70,7 +70,7 @@ type machine struct {
 	root        *scope
 	branches    branches
 	settling    settling
-	unread      []SignalReceived
+	unread      []run.SignalReceived
 	hadMessages bool // the run has had a signal or an update
 	queries     map[string]queryHandler
 	updates     map[string]updateHandler
@@ -85,18 +85,18 @@ type machine struct {
 	cancelled     bool   // the run was asked to end
 
 	// The output of the workflow's code, which the worker must commit or act on.
-	out    []Record
+	out    []run.Record
 	fed    int           // out[:fed] ends with the record of the last input
 	todo   []*op         // steps that a worker has to begin, or to cancel
 	blocks []stepBlocked // blocked steps that no commit has reported yet
-	end    *End          // set when the run has ended
+	end    *run.End      // set when the run has ended
 	endAt  event.Revision
 	halt   *fault // set when the workflow's code cannot continue
 
 	replay replay
 }
 
-func newMachine(def *definition, run Run, limit time.Duration) *machine {
+func newMachine(def *definition, run run.Run, limit time.Duration) *machine {
 	m := &machine{def: def, run: run, co: newCoroutines(limit), ops: make(map[uint64]*op)}
 	m.root = &scope{m: m}
 	m.co.panicked = m.panicked
@@ -121,8 +121,8 @@ func (m *machine) halted() bool { return m.halt != nil || m.end != nil }
 // as fit beside a step's effects. It also reports whether records are left.
 //
 // The limit on the number of records (most) must be large enough for all inputs.
-func (m *machine) take(most int, effects *managers.Effects) (records []Record, more bool) {
-	out, bytes := m.out, effectsSize(effects)
+func (m *machine) take(most int, effects *managers.Effects) (records []run.Record, more bool) {
+	out, bytes := m.out, run.EffectsSize(effects)
 	if m.halt != nil {
 		out = out[:m.halt.kept]
 	}
@@ -130,10 +130,10 @@ func (m *machine) take(most int, effects *managers.Effects) (records []Record, m
 	for ; n < min(len(out), most) && (n < m.fed || n < maxAdvanceRecords && bytes < maxAdvanceBytes); n++ {
 		// Signals and run starts from the workflow's code must not overtake the signals and starts in a step's
 		// effects. A commit executes the step's effects last, so the code's command waits for the next commit.
-		if _, sends := out[n].Do.(Send); sends && n >= m.fed && len(effects.Runs) > 0 {
+		if _, sends := out[n].Do.(run.Send); sends && n >= m.fed && len(effects.Runs) > 0 {
 			break
 		}
-		bytes += out[n].size()
+		bytes += out[n].Size()
 	}
 	m.fed = 0
 	if n < len(out) {
@@ -204,7 +204,7 @@ func (m *machine) enterChanging() *coroutine {
 
 // emit adds a record for an operation to m.out, and returns 0. In a replay, it compares the record with the
 // history instead, and returns the recorded revision.
-func (m *machine) emit(kind string, data []byte, do Command) event.Revision {
+func (m *machine) emit(kind string, data []byte, do run.Command) event.Revision {
 	m.co.leaveIfAbandoned()
 	if m.halt != nil {
 		return 0
@@ -213,7 +213,7 @@ func (m *machine) emit(kind string, data []byte, do Command) event.Revision {
 	if m.replay.expects() {
 		return m.matchRecorded(kind, data)
 	}
-	m.out = append(m.out, Record{Kind: kind, Time: m.stamp(), Data: data, Do: do})
+	m.out = append(m.out, run.Record{Kind: kind, Time: m.stamp(), Data: data, Do: do})
 	return 0
 }
 
@@ -222,7 +222,7 @@ func (m *machine) main() {
 	ctx := Context{m.root}
 	result, err := m.def.call(ctx, m.begun.Input)
 	m.co.leaveIfAbandoned()
-	next := (*continued)(nil)
+	next := (*run.Continuation)(nil)
 	if err != nil {
 		next = asContinued(err)
 	}
@@ -326,12 +326,4 @@ func (m *machine) seed() *rand.Rand {
 		m.random = rand.New(rand.NewPCG(seed, 0x9e3779b97f4a7c15))
 	}
 	return m.random
-}
-
-func mustMarshal(v any) json.RawMessage {
-	data, err := json.Marshal(v)
-	if err != nil {
-		panic(err) // v is one of our own types, and its raw JSON was validated
-	}
-	return data
 }

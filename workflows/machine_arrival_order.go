@@ -1,6 +1,9 @@
 package workflows
 
-import "github.com/edri-io/edri/internal/format/replayrules"
+import (
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
+)
 
 // arrivals keeps timers in order with other inputs, when the workflow's code gets several inputs in one
 // call. Without this order, a signal that came after its timeout would win if no worker ran in between.
@@ -108,7 +111,7 @@ func (s *scope) isOver() bool { return s.err != nil && s.phase <= s.m.arrivals.r
 
 // foreignSignal is a signal in the form in which it is sent to an SDK for another language.
 type foreignSignal struct {
-	SignalReceived
+	run.SignalReceived
 	// After tells the SDK the order of signals and timers within one message. It is the number of the last timer
 	// that fired before the signal arrived, or 0 if the message has no such timer.
 	After uint64 `json:"after,omitempty"`

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // A workflow function that fails or is canceled may leave branches: coroutines that workflows.Go has started, and
@@ -55,7 +56,7 @@ func (m *machine) stopBranches() {
 	if b.before == 0 {
 		b.before = m.seq
 	}
-	m.root.cancel(canceled("the workflow's function has failed"))
+	m.root.cancel(run.Cancellation("the workflow's function has failed"))
 	m.awaitBranches(func() bool { return m.activity() != branchesWork })
 	if m.activity() == branchesWait && b.grace == nil {
 		b.grace = m.setTimer(&scope{m: m}, cleanupGrace)
@@ -130,7 +131,7 @@ func (o *op) outlastsWait() bool {
 
 // onClose returns the close policy of a child, or "" for any other operation.
 func (o *op) onClose() ClosePolicy {
-	start, _ := o.opened.do.(StartChild)
+	start, _ := o.opened.do.(run.StartChild)
 	return start.OnClose
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // call is the state of one call of the workflow's code. In a call, the code gets a group of inputs and runs until
@@ -175,7 +176,7 @@ func (m *machine) giveLate(l late) bool {
 
 // validate returns the reason why an update is refused, or nil if it is accepted.
 func (m *machine) validate(data []byte) *Error {
-	var u UpdateReceived
+	var u run.UpdateReceived
 	if err := json.Unmarshal(data, &u); err != nil {
 		return &Error{Type: ErrorInvalid, Message: err.Error()}
 	}
@@ -209,7 +210,7 @@ func (m *machine) noteCall(inputs int, held bool) {
 			}
 		}
 		c.recorded = n
-		note := CallRecord{Held: held}
+		note := run.CallRecord{Held: held}
 		if n > 1 {
 			note.Inputs = n
 		}
@@ -224,8 +225,8 @@ func (m *machine) noteCall(inputs int, held bool) {
 		// nothing to commit. So force a commit with a KindCalled record if the steps may depend on the time or on
 		// signals.
 		forced := len(m.out) == 0 && (c.saw || m.waitsAtOnce())
-		if note != (CallRecord{}) || forced || !held && m.needsEventForTaken(m.out[c.from:inputs]) {
-			record := Record{Kind: KindCalled, Time: m.stamp(), Data: mustMarshal(note)}
+		if note != (run.CallRecord{}) || forced || !held && m.needsEventForTaken(m.out[c.from:inputs]) {
+			record := run.Record{Kind: KindCalled, Time: m.stamp(), Data: run.MustMarshal(note)}
 			m.out = slices.Insert(m.out, inputs, record)
 			inputs++
 			m.fed = max(m.fed, inputs)
@@ -257,7 +258,7 @@ func (m *machine) holdCall() {
 }
 
 // signals returns the unreceived signals, and notes that the workflow's code has checked for them.
-func (m *machine) signals() []SignalReceived {
+func (m *machine) signals() []run.SignalReceived {
 	m.call.looked = true
 	if m.settling.returned {
 		return nil

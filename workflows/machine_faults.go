@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"runtime"
 
-	"github.com/edri-io/edri/workflows/internal/errortext"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/errortext"
 )
 
 const (
@@ -20,6 +21,8 @@ type fault struct {
 	err     error
 	// kept is the number of records in machine.out that are committed despite the fault.
 	kept int
+	// atCall is true if the code has asked for another operation than the history records.
+	atCall bool
 	// keepsInputs makes the worker commit the records that fault.kept counts, even if the workflow's code differs
 	// from its history. After such a difference, the worker normally commits nothing.
 	keepsInputs bool
@@ -28,9 +31,9 @@ type fault struct {
 // encodeDetails returns the Block.Details.
 func (f *fault) encodeDetails() []byte {
 	if d, ok := f.details.(*Divergence); ok {
-		return mustMarshal(d.details())
+		return run.MustMarshal(divergenceDetails(d))
 	}
-	return mustMarshal(f.details)
+	return run.MustMarshal(f.details)
 }
 
 // fail stops the run's code because of a fault. If it is called on a coroutine, that coroutine exits, and
@@ -47,7 +50,7 @@ func (m *machine) fail(f *fault) {
 
 // refuseCode pauses the run at a certain mistake of its code. Do not call it while the code repeats its history.
 func (m *machine) refuseCode(err *Error) {
-	m.fail(&fault{reason: reasonInvalid, details: Note{Reason: errortext.Cut(err.Message, maxMessage)}, err: err})
+	m.fail(&fault{reason: reasonInvalid, details: run.Note{Reason: errortext.Cut(err.Message, run.MaxMessage)}, err: err})
 }
 
 // stackDetails is the Block.Details for code that has panicked or is stuck.
@@ -57,7 +60,7 @@ type stackDetails struct {
 }
 
 func newStackDetails(text string, stack []byte) stackDetails {
-	return stackDetails{errortext.Cut(text, maxMessage), errortext.Cut(string(stack), maxDetails)}
+	return stackDetails{errortext.Cut(text, run.MaxMessage), errortext.Cut(string(stack), run.MaxDetails)}
 }
 
 // panicked records a panic in the workflow's code as the reason why the run cannot continue.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // input is one thing that a workflow's code reacts to: a message from the cluster, such as a signal, or the result
@@ -15,9 +16,9 @@ type input struct {
 	time time.Time
 	data []byte
 	// If the input is a new result of a step, this is the input's data in decoded form. Otherwise it is nil.
-	step *StepRecord
+	step *run.StepRecord
 	// record is the record to commit for this input. It is nil if the input is already in the history.
-	record *Record
+	record *run.Record
 	at     event.Revision // the input's revision in the history, or 0 for a new input
 }
 
@@ -59,7 +60,7 @@ func (m *machine) apply(in input) {
 		decodeInput(m, in, m.applyStarted)
 	case KindSignal:
 		m.hadMessages = true
-		decodeInput(m, in, func(s SignalReceived) { m.unread = append(m.unread, s) })
+		decodeInput(m, in, func(s run.SignalReceived) { m.unread = append(m.unread, s) })
 	case KindUpdate:
 		m.hadMessages = true
 		decodeInput(m, in, m.applyUpdate)
@@ -68,17 +69,17 @@ func (m *machine) apply(in input) {
 			m.applyStep(in, *in.step)
 			return
 		}
-		decodeInput(m, in, func(r StepRecord) { m.applyStep(in, r) })
+		decodeInput(m, in, func(r run.StepRecord) { m.applyStep(in, r) })
 	case KindTimerFired:
-		decodeInput(m, in, func(s Seq) { m.applyTimer(in, s.Seq) })
+		decodeInput(m, in, func(s run.Seq) { m.applyTimer(in, s.Seq) })
 	case KindResponse:
-		decodeInput(m, in, func(r ResponseReceived) { m.applyResponse(in, r) })
+		decodeInput(m, in, func(r run.ResponseReceived) { m.applyResponse(in, r) })
 	case KindRequestExpired:
-		decodeInput(m, in, func(s Seq) { m.applyExpired(in, s.Seq) })
+		decodeInput(m, in, func(s run.Seq) { m.applyExpired(in, s.Seq) })
 	case KindEvent:
-		decodeInput(m, in, func(r EventReceived) { m.applyEvent(in, r) })
+		decodeInput(m, in, func(r run.EventReceived) { m.applyEvent(in, r) })
 	case KindChildCompleted, KindChildFailed:
-		decodeInput(m, in, func(c ChildEnded) { m.applyChild(in, c) })
+		decodeInput(m, in, func(c run.ChildEnded) { m.applyChild(in, c) })
 	case KindPermitGranted, KindPermitRefused:
 		decodeInput(m, in, func(a answered) { m.applyPermit(in, a) })
 	case KindSendCompleted, KindSendFailed:
@@ -90,11 +91,11 @@ func (m *machine) apply(in input) {
 	case KindRetryRequested:
 		m.applyRetry()
 	case KindStepResolved:
-		decodeInput(m, in, func(r StepResolved) { m.applyResolved(in, r) })
+		decodeInput(m, in, func(r run.StepResolved) { m.applyResolved(in, r) })
 	case KindReset:
 		m.replay.reset = in.at
 		m.taken.cut(in.at)
-		decodeInput(m, in, func(r ResetRecord) {
+		decodeInput(m, in, func(r run.ResetRecord) {
 			m.cutIDs(in.at, &r)
 			m.applyReset(in.at, &r)
 		})
@@ -109,7 +110,7 @@ func decodeInput[T any](m *machine, in input, f func(T)) {
 	if err := json.Unmarshal(in.data, &data); err != nil {
 		m.fail(&fault{
 			reason:  string(event.CodeInvalid),
-			details: Note{Reason: fmt.Sprintf("decode %s: %v", in.kind, err)},
+			details: run.Note{Reason: fmt.Sprintf("decode %s: %v", in.kind, err)},
 			err:     fmt.Errorf("decode %s: %w", in.kind, err),
 		})
 		return
@@ -145,10 +146,10 @@ func (o *op) asking() string {
 }
 
 func (o *op) identity() []byte {
-	return mustMarshal(StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt})
+	return run.MustMarshal(run.StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt})
 }
 
-func (m *machine) applyStarted(s Started) {
+func (m *machine) applyStarted(s run.Started) {
 	m.begun = s
 	m.ids.begin(&s)
 	m.unread = s.Signals
@@ -179,11 +180,11 @@ func (m *machine) applyTimer(in input, seq uint64) {
 	}
 }
 
-func (m *machine) applyCancel(c CancelRecord) {
+func (m *machine) applyCancel(c run.CancelRecord) {
 	if m.settling.grace != nil {
 		return // the function has succeeded, so no compensation would undo the work that a cancel leaves half done
 	}
 	m.cancelled = true
 	m.settling.timedOut = m.settling.timedOut || c.TimedOut
-	m.root.cancel(canceled(c.Reason))
+	m.root.cancel(run.Cancellation(c.Reason))
 }

@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 )
 
 // Every ending settles the run's open work: its steps, requests and children (ADR 130). A function that succeeds waits
@@ -90,7 +91,7 @@ func (m *machine) beginGrace() *op {
 		m.listOverdueWork()
 		return o
 	}
-	m.emitOpen(o, KindTimerSet, mustMarshal(TimerRecord{Seq: o.seq, For: period.String(), Grace: true}), SetTimer{o.seq, period})
+	m.emitOpen(o, KindTimerSet, run.MustMarshal(run.TimerRecord{Seq: o.seq, For: period.String(), Grace: true}), run.SetTimer{Seq: o.seq, After: period})
 	return o
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // From replayrules.Defaults07 on, a step whose result is too large always blocks its run (failStep). Such runs need this file
@@ -61,7 +62,7 @@ type refusalDetails struct {
 // refusesResultOf reports whether e says that the operation has finished, but its result was too large. A
 // step or a handler may also fail with ErrorTooLarge before it has done anything. With released SDKs, only
 // the message distinguishes the two cases.
-func (e *Error) refusesResultOf(o *op) bool {
+func refusesResultOf(e *Error, o *op) bool {
 	if e.Type == ErrorInvalid || e.Type == ErrorRefused {
 		var details refusalDetails
 		return e.Decode(&details) == nil && details.Code == event.CodeTooLarge
@@ -75,8 +76,8 @@ func (e *Error) refusesResultOf(o *op) bool {
 }
 
 // withLargeResultsAdvice returns the error to record for a step's attempt. All languages get the advice here.
-func (e *Error) withLargeResultsAdvice(o *op) *Error {
-	if e.Type != ErrorTooLarge || !e.refusesResultOf(o) {
+func withLargeResultsAdvice(e *Error, o *op) *Error {
+	if e.Type != ErrorTooLarge || !refusesResultOf(e, o) {
 		return e
 	}
 	advised := *e
@@ -86,9 +87,9 @@ func (e *Error) withLargeResultsAdvice(o *op) *Error {
 
 // invalidEffects is the error of a step whose effects have failed a check.
 func invalidEffects(which string, err error) *Error {
-	e := invalid("%s: %v", which, err)
+	e := run.Invalid("%s: %v", which, err)
 	if refused := event.AsError(err); refused.Code == event.CodeTooLarge {
-		e.Details = mustMarshal(refusalDetails{refused.Code, refused.Message})
+		e.Details = run.MustMarshal(refusalDetails{refused.Code, refused.Message})
 	}
 	return e
 }
@@ -96,7 +97,7 @@ func invalidEffects(which string, err error) *Error {
 // noteOversize remembers the final error of a step or a request, if it is about an oversized result.
 func (m *machine) noteOversize(o *op, err *Error) {
 	s := &m.oversize
-	if err.refusesResultOf(o) && !m.undoing {
+	if refusesResultOf(err, o) && !m.undoing {
 		late := o.canceled && (m.cancelled || s.cleanup)
 		s.results = append(s.results, oversizedResult{seq: o.seq, err: err, fresh: true, late: late, asked: m.seq, undos: len(m.undo)})
 	}
@@ -126,7 +127,7 @@ func (m *machine) hasWorkAfter(seq uint64) bool {
 // noteUnsentEnd remembers that the run's own result, or the next run's input, is too large. This matters
 // only if the workflow's code has compensations, because it is too late to run them.
 func (m *machine) noteUnsentEnd(err error) {
-	if e := toError(err); e != nil && e.Type == ErrorTooLarge && (len(m.undo) > 0 || m.oversize.undoable) {
+	if e := run.ToError(err); e != nil && e.Type == ErrorTooLarge && (len(m.undo) > 0 || m.oversize.undoable) {
 		m.oversize.results = append(m.oversize.results, oversizedResult{err: e})
 	}
 }
@@ -171,7 +172,7 @@ func (m *machine) pauseByOversize(err error) {
 	if !m.watchesOversize() {
 		return
 	}
-	if cause := m.oversize.causeOf(toError(err)); cause != nil {
+	if cause := m.oversize.causeOf(run.ToError(err)); cause != nil {
 		m.haltBy(cause)
 	}
 }
@@ -183,7 +184,7 @@ func (m *machine) watchesOversize() bool {
 // haltBy stops the run's code because of the oversized result r. It discards any outcome that runDry has produced.
 func (m *machine) haltBy(r *oversizedResult) {
 	m.oversize.uncaught, m.end, m.halt = r, nil, nil
-	m.fail(&fault{reason: string(event.CodeTooLarge), details: Note{Reason: r.advice()}, err: r.err})
+	m.fail(&fault{reason: string(event.CodeTooLarge), details: run.Note{Reason: r.advice()}, err: r.err})
 }
 
 // runDry fails every operation without executing it, until the code ends. This shows which error the
@@ -201,7 +202,7 @@ func (m *machine) runDry() {
 
 // notExecuted returns the error of an operation in a dry run.
 func notExecuted() *Error {
-	return &Error{Type: anonymous, Final: true, Message: "not executed: edri only looks for the run's error"}
+	return &Error{Type: run.Anonymous, Final: true, Message: "not executed: edri only looks for the run's error"}
 }
 
 // causeOf returns the oversized result that has caused err, or nil. It compares messages, because Go code may
@@ -212,7 +213,7 @@ func (s *oversize) causeOf(err *Error) *oversizedResult {
 	}
 	for _, r := range slices.Backward(s.results) {
 		message := strings.TrimSuffix(r.err.Message, largeResultsAdvice)
-		if (err.Type == r.err.Type || err.Type == anonymous) && strings.Contains(err.Message, message) {
+		if (err.Type == r.err.Type || err.Type == run.Anonymous) && strings.Contains(err.Message, message) {
 			return &r
 		}
 	}

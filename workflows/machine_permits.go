@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // A step with a queue asks the queue for a permit to run before each attempt. A replay follows the history
@@ -50,8 +51,8 @@ func (m *machine) askPermit(o *op) {
 	o.state, o.claims = opPermit, true
 	left := o.timeLeft()
 	pauses := left > 0 && options.Retry.Exhausted == Pause && !slices.Contains(options.Retry.NonRetryable, ErrorTimeout)
-	data := mustMarshal(permitRecord{o.seq, o.name, o.attempt, queue.name, options.Key, left.Milliseconds(), pauses})
-	m.emitOpen(o, KindPermitAsked, data, AskPermit{o.seq, queue, options.Key, options.Priority})
+	data := run.MustMarshal(permitRecord{o.seq, o.name, o.attempt, queue.Name(), options.Key, left.Milliseconds(), pauses})
+	m.emitOpen(o, KindPermitAsked, data, run.AskPermit{Seq: o.seq, Queue: queue, Key: options.Key, Priority: options.Priority})
 }
 
 // timeLeft returns how long a step may wait in its queue. 0 means no limit.
@@ -80,15 +81,15 @@ func (o *StepOptions) checkQueue() error {
 	if o.Queue == nil {
 		return nil
 	}
-	l := o.Queue.limits
+	l := o.Queue.Limits()
 	switch {
-	case o.Priority < 0 || o.Priority > lowestPriority:
-		return invalid("priority: %d is not within 1 and %d", o.Priority, lowestPriority)
+	case o.Priority < 0 || o.Priority > run.LowestPriority:
+		return run.Invalid("priority: %d is not within 1 and %d", o.Priority, run.LowestPriority)
 	case max(l.AtOnce, l.AtOncePerKey, l.Rate, l.RatePerKey, l.MaxWaiting) > math.MaxInt32:
-		return invalid("queue %s: a count is above %d", o.Queue.name, math.MaxInt32)
+		return run.Invalid("queue %s: a count is above %d", o.Queue.Name(), math.MaxInt32)
 	}
-	if err := cmp.Or(event.CheckName("queue", o.Queue.name), event.CheckText("key", o.Key, event.MaxNameBytes)); err != nil {
-		return refusal(err)
+	if err := cmp.Or(event.CheckName("queue", o.Queue.Name()), event.CheckText("key", o.Key, event.MaxNameBytes)); err != nil {
+		return run.Refusal(err)
 	}
 	return nil
 }
@@ -98,7 +99,7 @@ func (o *StepOptions) checkQueue() error {
 func (m *machine) dropPermit(o *op) {
 	if o.claims {
 		o.claims = false
-		m.emitSeq(KindPermitDropped, o.seq, DropPermit{o.seq})
+		m.emitSeq(KindPermitDropped, o.seq, run.DropPermit{Seq: o.seq})
 	}
 }
 

@@ -3,6 +3,8 @@ package workflows
 import (
 	"encoding/json"
 	"slices"
+
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // An operator may set the result or the error of a stuck step. The cluster sends that value to the run as an input,
@@ -11,10 +13,6 @@ import (
 //
 // The operator's value always wins, because the code gets the cluster's inputs before step results. Also, the
 // cluster refuses a commit from a worker that has not seen the value.
-
-// QueryOpenSteps is a built-in query that lists a run's steps that have no result yet. Its input may have a
-// step's name and a result. The query then checks that the workflow's code can decode that result.
-const QueryOpenSteps = "edri.steps"
 
 type openStepsQuery struct {
 	Name   string          `json:"name"`
@@ -34,14 +32,14 @@ type openStep struct {
 }
 
 // applyResolved ends a step with the result or the error that an operator has set, unless the step has already ended.
-func (m *machine) applyResolved(in input, r StepResolved) {
+func (m *machine) applyResolved(in input, r run.StepResolved) {
 	m.resolved = true
 	o, undone := m.resolvedStep(r), m.replay.undone[in.at] != 0
 	if o == nil || undone && m.replay.reset > in.at {
 		return // the step has ended, or a reset among the same inputs has restarted it
 	}
 	if o.state == opBackoff {
-		m.emitSeq(KindTimerCanceled, o.seq, CancelTimer{o.seq})
+		m.emitSeq(KindTimerCanceled, o.seq, run.CancelTimer{Seq: o.seq})
 	}
 	m.dropPermit(o)
 	if undone {
@@ -64,7 +62,7 @@ func (m *machine) applyResolved(in input, r StepResolved) {
 	}
 }
 
-func (m *machine) resolvedStep(r StepResolved) *op {
+func (m *machine) resolvedStep(r run.StepResolved) *op {
 	if r.Seq != 0 {
 		if o := m.ops[r.Seq]; o != nil && o.kind == opStep && o.name == r.Name {
 			return o
@@ -111,7 +109,7 @@ func (r *live) endResolved() {
 
 // respond answers a query with the code's handler, or answers the built-in QueryOpenSteps.
 func (m *machine) respond(name string, input json.RawMessage) (json.RawMessage, *Error) {
-	if name != QueryOpenSteps || m.queries[name] != nil {
+	if name != run.QueryOpenSteps || m.queries[name] != nil {
 		return m.query(name, input)
 	}
 	var q openStepsQuery
@@ -129,5 +127,5 @@ func (m *machine) respond(name string, input json.RawMessage) (json.RawMessage, 
 			answer.Refusal = err.Message
 		}
 	}
-	return mustMarshal(answer), nil
+	return run.MustMarshal(answer), nil
 }

@@ -8,15 +8,16 @@ import (
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 // stepData returns the data of a history event about a step's attempt. The step's first event has the
 // step's input, if RecordInput or RecordInputs is set. So the input has no event of its own, and the
 // history's permissions and erasure apply to the input.
-func (o *op) stepData(r *StepRecord) []byte {
+func (o *op) stepData(r *run.StepRecord) []byte {
 	r.Compensation = o.compensates()
-	data := appendStep(nil, r)
+	data := run.AppendStep(nil, r)
 	if o.inputRecorded || !o.step.options.RecordInput && !o.m.def.options.RecordInputs {
 		return data
 	}
@@ -24,13 +25,13 @@ func (o *op) stepData(r *StepRecord) []byte {
 	switch {
 	case o.step.remote != nil:
 		r.InputBytes = o.step.remote.Bytes
-	case len(data)+len(input) > maxPayload || !utf8.Valid(input):
+	case len(data)+len(input) > run.MaxPayload || !utf8.Valid(input):
 		r.InputBytes = len(input)
 	default:
 		r.Input = input
 		o.inputRecorded = true
 	}
-	return appendStep(data[:0], r)
+	return run.AppendStep(data[:0], r)
 }
 
 // A step's input may be larger than an event, because the history need not store it. The input stays in the worker,
@@ -67,16 +68,16 @@ func (m *machine) encodeInput(o *op, what string, in any, reader lossless.Reader
 		return m.encodeSent(what, in, reader)
 	}
 	m.co.leaveIfAbandoned()
-	input, err := encodeWithin(what, in, math.MaxInt)
+	input, err := run.EncodeWithin(what, in, math.MaxInt)
 	m.co.leaveIfAbandoned()
 	m.takeInputsMark()
 	switch {
 	case err != nil:
 		return nil, err
-	case len(input) > maxPayload && !m.hasBegunBefore(o) && !m.adopts(replayrules.InputsMark):
-		return nil, tooLarge(what, len(input), maxPayload)
+	case len(input) > run.MaxPayload && !m.hasBegunBefore(o) && !m.adopts(replayrules.InputsMark):
+		return nil, run.TooLarge(what, len(input), run.MaxPayload)
 	case len(input) > maxStepInput:
-		return nil, tooLarge(what, len(input), maxStepInput)
+		return nil, run.TooLarge(what, len(input), maxStepInput)
 	}
 	m.mustArrive(what, in, reader)
 	return input, nil
@@ -102,7 +103,7 @@ func (m *machine) hasBegunBefore(o *op) bool {
 // in the SDK.
 func (c *foreignCode) remoteInput(what string, d *foreign.Digest) (*remoteInput, error) {
 	if d.Bytes > maxStepInput {
-		return nil, tooLarge(what, d.Bytes, maxStepInput)
+		return nil, run.TooLarge(what, d.Bytes, maxStepInput)
 	}
 	hash, ok := ids.Parse(d.Hash)
 	if !ok || d.Sum == 0 || d.Ref == 0 || d.Bytes <= 0 {

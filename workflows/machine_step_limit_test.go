@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -47,7 +48,7 @@ func TestStepsBeyondTheBoundWaitForTheirTurn(t *testing.T) {
 	slow.Test(t)
 	inWorld(t, func(w *world) {
 		advances := 0
-		w.OnAdvance(func(*workflows.Advance) (f workflowstest.Fate) {
+		w.OnAdvance(func(*run.Advance) (f workflowstest.Fate) {
 			advances++
 			f.LoseAfter = advances == 4 || advances == 9
 			return f
@@ -132,11 +133,11 @@ func TestARunKeepsTheRuleForStepsThatItBeganBy(t *testing.T) {
 			Event: event.Event{Type: workflows.HistoryPrefix + kind, Data: b}, Stream: "run/r", Revision: event.Revision(len(history) + 1),
 		})
 	}
-	add(workflows.KindStarted, workflows.Started{Type: "many", Version: 1, Input: json.RawMessage("2001"), Seed: "1"})
+	add(workflows.KindStarted, run.Started{Type: "many", Version: 1, Input: json.RawMessage("2001"), Seed: "1"})
 	for seq := uint64(2000); seq > 0; seq-- { // those that the new rule would have wait came first
-		add(workflows.KindStepCompleted, workflows.StepRecord{Seq: seq, Name: "double", Attempt: 1, Result: json.RawMessage("2")})
+		add(workflows.KindStepCompleted, run.StepRecord{Seq: seq, Name: "double", Attempt: 1, Result: json.RawMessage("2")})
 	}
-	add(workflows.KindCompleted, workflows.EndRecord{Result: json.RawMessage("1")})
+	add(workflows.KindCompleted, run.EndRecord{Result: json.RawMessage("1")})
 	if err := workflows.Check(code, history); err != nil {
 		t.Error(err)
 	}

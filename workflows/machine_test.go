@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -14,10 +15,10 @@ import (
 func begun(t *testing.T, code func(Context) error) *machine {
 	t.Helper()
 	f := Define("test", 1, func(ctx Context, _ struct{}) (int, error) { return 0, code(ctx) })
-	m := newMachine(f.def, Run{ID: "r", Number: 1}, time.Second)
+	m := newMachine(f.def, run.Run{ID: "r", Number: 1}, time.Second)
 	t.Cleanup(func() { m.close() })
 	m.replay.live.Store(true)
-	m.feed(input{kind: KindStarted, time: time.Unix(1, 0), data: mustMarshal(Started{Type: "test", Version: 1, Seed: "1"})})
+	m.feed(input{kind: KindStarted, time: time.Unix(1, 0), data: run.MustMarshal(run.Started{Type: "test", Version: 1, Seed: "1"})})
 	return m
 }
 
@@ -25,17 +26,17 @@ func begun(t *testing.T, code func(Context) error) *machine {
 func TestEntriesOfNothingAreADivergence(t *testing.T) {
 	t.Parallel()
 	for kind, data := range map[string]any{
-		KindTimerFired:     Seq{7},
-		KindResponse:       ResponseReceived{Seq: 7},
-		KindRequestExpired: Seq{7},
-		KindEvent:          EventReceived{Seq: 7},
-		KindChildCompleted: ChildEnded{Seq: 7},
-		KindStepCompleted:  StepRecord{Seq: 1, Name: "none"}, // it is a timer
-		"unknown":          Note{},
+		KindTimerFired:     run.Seq{Seq: 7},
+		KindResponse:       run.ResponseReceived{Seq: 7},
+		KindRequestExpired: run.Seq{Seq: 7},
+		KindEvent:          run.EventReceived{Seq: 7},
+		KindChildCompleted: run.ChildEnded{Seq: 7},
+		KindStepCompleted:  run.StepRecord{Seq: 1, Name: "none"}, // it is a timer
+		"unknown":          run.Note{},
 	} {
 		m := begun(t, func(ctx Context) error { return Sleep(ctx, time.Hour) })
-		in := input{kind: kind, time: time.Unix(2, 0), data: mustMarshal(data)}
-		in.record = &Record{Entry: 1, Kind: kind, Data: in.data}
+		in := input{kind: kind, time: time.Unix(2, 0), data: run.MustMarshal(data)}
+		in.record = &run.Record{Entry: 1, Kind: kind, Data: in.data}
 		m.feed(in)
 		var d *Divergence
 		if m.halt == nil || !errors.As(m.halt.err, &d) {
@@ -55,13 +56,13 @@ func TestLateEntriesArePassedOver(t *testing.T) {
 		cancel()
 		return Sleep(ctx, time.Hour)
 	})
-	for kind, data := range map[string]any{KindTimerFired: Seq{1}, KindEvent: EventReceived{Seq: 2}, KindRequestExpired: Seq{3}} {
-		m.feed(input{kind: kind, time: time.Unix(2, 0), data: mustMarshal(data)})
+	for kind, data := range map[string]any{KindTimerFired: run.Seq{Seq: 1}, KindEvent: run.EventReceived{Seq: 2}, KindRequestExpired: run.Seq{Seq: 3}} {
+		m.feed(input{kind: kind, time: time.Unix(2, 0), data: run.MustMarshal(data)})
 	}
 	if m.halt != nil {
 		t.Fatal(m.halt.err)
 	}
-	m.feed(input{kind: KindTimerFired, time: time.Unix(3, 0), data: mustMarshal(Seq{4})})
+	m.feed(input{kind: KindTimerFired, time: time.Unix(3, 0), data: run.MustMarshal(run.Seq{Seq: 4})})
 	if m.end == nil || m.end.Status != Completed {
 		t.Errorf("end %+v", m.end)
 	}
@@ -87,8 +88,8 @@ func TestTheSameInputsMakeTheSameRecords(t *testing.T) {
 			cancel()
 			return nil
 		})
-		m.feed(input{kind: KindTimerFired, time: time.Unix(61, 0), data: mustMarshal(Seq{1})})
-		out, _ := m.take(len(m.out), &new(Advance).Effects)
+		m.feed(input{kind: KindTimerFired, time: time.Unix(61, 0), data: run.MustMarshal(run.Seq{Seq: 1})})
+		out, _ := m.take(len(m.out), &new(run.Advance).Effects)
 		data, err := json.Marshal(out)
 		if err != nil || m.end == nil {
 			t.Fatal(err, m.halt)
@@ -107,9 +108,9 @@ func TestTheSameInputsMakeTheSameRecords(t *testing.T) {
 func TestADivergenceTakesTheEffectsToo(t *testing.T) {
 	t.Parallel()
 	m := begun(t, func(ctx Context) error { return Sleep(ctx, time.Hour) })
-	m.feed(input{kind: KindTimerFired, data: mustMarshal(Seq{7})})
+	m.feed(input{kind: KindTimerFired, data: run.MustMarshal(run.Seq{Seq: 7})})
 	r := &live{m: m}
-	a := &Advance{Records: []Record{{Kind: KindStepCompleted}}, Effects: managers.Emit("s", "t", nil)}
+	a := &run.Advance{Records: []run.Record{{Kind: KindStepCompleted}}, Effects: managers.Emit("s", "t", nil)}
 	if r.reportHalt(a); len(a.Records) > 0 || len(a.Effects.Appends) > 0 || a.Block.Reason != reasonDivergence {
 		t.Errorf("advance %+v", a)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/middleware"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows/internal/jsonvalue"
@@ -33,9 +34,9 @@ func (m *machine) inheritMemo(start *Start) error {
 	}
 	var own map[string]json.RawMessage
 	if len(start.Memo) > 0 && json.Unmarshal(start.Memo, &own) != nil {
-		return invalid("memo of workflow %s: must be an object, because it inherits members of this run's memo", start.Type)
+		return run.Invalid("memo of workflow %s: must be an object, because it inherits members of this run's memo", start.Type)
 	}
 	maps.Copy(members, own)
-	start.Memo = mustMarshal(members)
+	start.Memo = run.MustMarshal(members)
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -306,8 +307,8 @@ func TestCrashesDoNotChangeWhatWorkflowsDo(t *testing.T) {
 }
 
 // fateOf gives each advance the next planned fate, and tells of crashes.
-func fateOf(plan *[]int, crashed chan<- int) func(*workflows.Advance) workflowstest.Fate {
-	return func(*workflows.Advance) (f workflowstest.Fate) {
+func fateOf(plan *[]int, crashed chan<- int) func(*run.Advance) workflowstest.Fate {
+	return func(*run.Advance) (f workflowstest.Fate) {
 		if len(*plan) == 0 {
 			return f
 		}
@@ -335,7 +336,7 @@ func playModel(w *world, tree node, p plan) string {
 	crashed := make(chan int, 100)
 	advanced := make(chan struct{}, 10_000)
 	fate := fateOf(&p.fates, crashed)
-	w.OnAdvance(func(a *workflows.Advance) workflowstest.Fate {
+	w.OnAdvance(func(a *run.Advance) workflowstest.Fate {
 		select {
 		case advanced <- struct{}{}:
 		default:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Match selects events of the journal.
@@ -40,19 +41,19 @@ func NextEvent(ctx Context, match Match) *Future[event.Recorded] {
 		return &Future[event.Recorded]{o}
 	}
 	if err := match.check(m.replay.recorded(KindEventAwaited, o.seq)); err != nil {
-		o.resolve(nil, refusal(err))
+		o.resolve(nil, run.Refusal(err))
 		return &Future[event.Recorded]{o}
 	}
 	if err := match.checkSelects(); err != nil && !m.replay.expects() {
-		m.refuseCode(invalid("the wait for %s cannot get the event that it means: %s", match.Type, event.AsError(err).Message))
+		m.refuseCode(run.Invalid("the wait for %s cannot get the event that it means: %s", match.Type, event.AsError(err).Message))
 		return &Future[event.Recorded]{o}
 	}
-	record := AwaitRecord{Type: match.Type, StreamPrefix: match.StreamPrefix, Match: match.Values, Filter: match.Filter, After: match.After}
+	record := run.AwaitRecord{Type: match.Type, StreamPrefix: match.StreamPrefix, Match: match.Values, Filter: match.Filter, After: match.After}
 	if m.rules() >= replayrules.Defaults07 {
-		m.identify(o, mustMarshal(record))
+		m.identify(o, run.MustMarshal(record))
 	}
 	record.Seq = o.seq
-	m.emitOpen(o, KindEventAwaited, mustMarshal(record), AwaitEvent{
+	m.emitOpen(o, KindEventAwaited, run.MustMarshal(record), run.AwaitEvent{
 		Seq: o.seq, Type: match.Type, StreamPrefix: match.StreamPrefix, Filter: match.Filter, Match: maps.Clone(match.Values), After: match.After,
 	})
 	return &Future[event.Recorded]{o}
@@ -108,7 +109,7 @@ func checkValueName(name string) error {
 	return f.CheckAttributes()
 }
 
-func (m *machine) applyEvent(in input, r EventReceived) {
+func (m *machine) applyEvent(in input, r run.EventReceived) {
 	o := m.find(in, r.Seq, opEvent)
 	if o == nil {
 		return
@@ -119,7 +120,7 @@ func (m *machine) applyEvent(in input, r EventReceived) {
 	}
 	e, err := event.DecodeJSON(r.Event)
 	if err != nil {
-		o.resolve(nil, invalid("event %s: %v", o.name, err))
+		o.resolve(nil, run.Invalid("event %s: %v", o.name, err))
 		return
 	}
 	o.value = event.Recorded{Event: e, Position: r.Position, Stream: r.Stream, Revision: r.Revision, Stamp: r.Stamp}

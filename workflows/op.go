@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 type opKind uint8
@@ -50,7 +51,7 @@ type op struct {
 	err      error
 	then     func() // called when the operation is done
 	opened   asked
-	closing  Command // the CancelChild command of a canceled child
+	closing  run.Command // the CancelChild command of a canceled child
 	// failure tracks whether the workflow's code has read the operation's error. It is set only for a
 	// failed step, child or coroutine.
 	failure *callFailure
@@ -148,7 +149,7 @@ func (o *op) cancel(why *Error) {
 	m := o.m
 	switch {
 	case o.state == opBackoff:
-		m.emitSeq(KindTimerCanceled, o.seq, CancelTimer{o.seq})
+		m.emitSeq(KindTimerCanceled, o.seq, run.CancelTimer{Seq: o.seq})
 		o.resolve(nil, why)
 	case o.state == opBlocked, o.state == opQueued, o.state == opHeld:
 		o.resolve(nil, why)
@@ -158,17 +159,17 @@ func (o *op) cancel(why *Error) {
 	case o.kind == opStep:
 		m.todo = append(m.todo, o)
 	case o.kind == opTimer:
-		m.emitSeq(KindTimerCanceled, o.seq, CancelTimer{o.seq})
+		m.emitSeq(KindTimerCanceled, o.seq, run.CancelTimer{Seq: o.seq})
 		o.resolve(nil, why)
 	case o.kind == opRequest:
 		o.inDoubt = true
-		m.emitSeq(KindRequestDropped, o.seq, DropRequest{o.seq})
+		m.emitSeq(KindRequestDropped, o.seq, run.DropRequest{Seq: o.seq})
 		o.resolve(nil, why)
 	case o.kind == opEvent:
-		m.emitSeq(KindEventDropped, o.seq, DropEvent{o.seq})
+		m.emitSeq(KindEventDropped, o.seq, run.DropEvent{Seq: o.seq})
 		o.resolve(nil, why)
 	case o.kind == opChild:
-		o.closing = CancelChild{o.seq, note(why.Message)}
+		o.closing = run.CancelChild{Seq: o.seq, Reason: run.NoteText(why.Message)}
 		m.emitSeq(KindChildCanceled, o.seq, o.closing)
 	}
 }
@@ -195,6 +196,6 @@ func (o *op) block(why *Error) {
 	o.leaveAsked(opBlocked)
 }
 
-func (m *machine) emitSeq(kind string, seq uint64, do Command) {
-	m.emit(kind, appendSeq(nil, seq), do)
+func (m *machine) emitSeq(kind string, seq uint64, do run.Command) {
+	m.emit(kind, run.AppendSeq(nil, seq), do)
 }

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -141,7 +142,7 @@ func TestOutagesLoseNeitherSignalsNorTime(t *testing.T) {
 			var sending sync.WaitGroup
 			defer sending.Wait()
 			fate := fateOf(&fates, crashed)
-			w.OnAdvance(func(a *workflows.Advance) workflowstest.Fate {
+			w.OnAdvance(func(a *run.Advance) workflowstest.Fate {
 				if len(loud) > 0 && loud[0] {
 					sending.Go(func() { _ = d.send(w) }) // while the worker hears of the commit
 				}

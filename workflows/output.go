@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows/internal/stepoutput"
@@ -15,20 +16,7 @@ import (
 
 // OutputPart is one piece of the live output that a run's steps write with Output. A reader builds one list of
 // items for each call of a step, and applies each part to that list.
-type OutputPart struct {
-	// Call identifies one call of a step, over all its attempts.
-	Call string `json:"call"`
-	// Step is the step's name.
-	Step string `json:"step"`
-	// Items are values that the step has passed to Output. Add them to the call's list.
-	Items []json.RawMessage `json:"items"`
-	// Replaces tells the reader to empty the call's list first, for example because the step is retried.
-	Replaces bool `json:"replaces"`
-	// Done says that the reader's list for this call now has all items of the attempt whose result was committed.
-	Done bool `json:"done"`
-	// Position is an opaque string with which a reader resumes after this part.
-	Position string `json:"position"`
-}
+type OutputPart = run.OutputPart
 
 // OutputAppender is a Cluster that can store output. Packages client and workflowstest implement it.
 type OutputAppender interface {
@@ -37,7 +25,7 @@ type OutputAppender interface {
 }
 
 // OutputStream returns the stream of a run's output.
-func OutputStream(run string) string { return runoutput.StreamPrefix + run }
+func OutputStream(id string) string { return run.OutputStream(id) }
 
 // Output adds an item, such as a token of a language model, to the output of the step's run. Clients can read
 // the item while the step is still running. The item is encoded as JSON, and may have 256 KiB.
@@ -53,9 +41,9 @@ func Output(ctx context.Context, item any) error {
 	}
 	data, err := json.Marshal(item)
 	if err != nil {
-		w.Fail(invalid("output of step %s: %v", t.step.name, err))
+		w.Fail(run.Invalid("output of step %s: %v", t.step.name, err))
 	} else if len(data) > stepoutput.MaxBytes {
-		w.Fail(tooLarge("output of step "+t.step.name, len(data), stepoutput.MaxBytes))
+		w.Fail(run.TooLarge("output of step "+t.step.name, len(data), stepoutput.MaxBytes))
 	}
 	return w.Add(ctx, data)
 }
@@ -82,7 +70,7 @@ func (r *live) outputOrigin(seq uint64) runoutput.Origin {
 
 // locateOutputResult puts the revision of a step's result into the step's output.done event.
 // Readers need the revision to see whether a reset has discarded the result.
-func (r *live) locateOutputResult(a *Advance) {
+func (r *live) locateOutputResult(a *run.Advance) {
 	at := slices.IndexFunc(a.Effects.Appends, func(e managers.Append) bool {
 		return e.Event.Type == runoutput.TypeDone && e.Event.Source == runoutput.Source && e.Stream == OutputStream(r.run.ID)
 	})

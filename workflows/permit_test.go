@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -119,7 +120,7 @@ func TestCrashesNeitherExceedALimitNorLeakAPermit(t *testing.T) {
 			})
 			inBubble(t, old, flow, func(w *world) {
 				crashed := make(chan int, len(fates))
-				w.OnAdvance(func(*workflows.Advance) (f workflowstest.Fate) {
+				w.OnAdvance(func(*run.Advance) (f workflowstest.Fate) {
 					if len(fates) > 0 {
 						f = workflowstest.Fate{LoseBefore: fates[0] == 1, LoseAfter: fates[0] == 2, LoseAnswer: fates[0] == 3}
 						if fates = fates[1:]; f.LoseBefore || f.LoseAfter {

@@ -2,7 +2,6 @@ package workflows
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // A history is a sequence of inputs, each followed by the operations that the workflow's code asked for:
@@ -165,45 +165,19 @@ func (m *machine) matchRecorded(kind string, data []byte) event.Revision {
 }
 
 // Divergence says that the code of a run asks for another operation than the recorded one.
-type Divergence struct {
-	// Seq is the number of the operation that was recorded, or asked for. It is 0 if the operation has no number.
-	Seq uint64 `json:"seq"`
-	// Revision is the place in the history where the workflow's code differs.
-	Revision event.Revision `json:"revision"`
-	Recorded string         `json:"recorded"`
-	Asked    string         `json:"asked"`
-	// Input is set if the difference shows only in a recorded checksum, such as the checksum of a step's input. See
-	// InputChanged, InputMoved and InputAstray for its values.
-	Input string `json:"input,omitempty"`
-	// Risk says what could happen if a person lets the run continue despite InputAstray.
-	Risk string `json:"risk,omitempty"`
-	// Remedy has a line for each command with which a person can answer InputAstray. It is empty if there is a
-	// Risk.
-	Remedy string `json:"remedy,omitempty"`
-
-	atCall   bool // the code has asked for another operation than the history records
-	question *question
-}
+type Divergence = run.Divergence
 
 const reasonDivergence = "divergence"
-
-func (d *Divergence) Error() string {
-	text := fmt.Sprintf("the workflow's code diverges from the history at revision %d: recorded %s, asked for %s", d.Revision, d.Recorded, d.Asked)
-	if more := cmp.Or(d.Risk, d.Remedy); more != "" {
-		text += "; " + strings.ReplaceAll(more, "\n", "; ")
-	}
-	return text
-}
 
 // diverge stops the run's code, because the code has asked for another operation than the history records. It takes
 // the recorded event, and the kind and data of the new operation.
 func (m *machine) diverge(was recorded, kind string, data []byte) {
-	d := &Divergence{Revision: was.revision, Recorded: describeRecord(was.kind, was.data), Asked: describeRecord(kind, data), atCall: true}
+	d := &Divergence{Revision: was.revision, Recorded: describeRecord(was.kind, was.data), Asked: describeRecord(kind, data)}
 	d.Seq = identityOf(was.data).Seq
 	if d.Seq == 0 {
 		d.Seq = identityOf(data).Seq
 	}
-	m.fail(&fault{reason: reasonDivergence, details: d, err: d})
+	m.fail(&fault{reason: reasonDivergence, details: d, err: d, atCall: true})
 }
 
 // open returns the operations that are not done.
@@ -229,7 +203,7 @@ func Check(d Defined, history []event.Recorded) error {
 	if def.err != nil {
 		return def.err
 	}
-	run := Run{Type: def.name, Version: def.version}
+	run := run.Run{Type: def.name, Version: def.version}
 	if wasReset(history) {
 		run.Rules = replayrules.AllInputs // the code may not have been called since the reset
 	}

@@ -11,21 +11,22 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // These values of Divergence.Input say how a call, such as a step, differs from the history in a replay.
 const (
 	// InputChanged says that the workflow's code passes a different input to a call, such as a step, than
 	// the history records. That fails only tests and checks, and the run continues.
-	InputChanged = "changed"
+	InputChanged = run.InputChanged
 	// InputMoved says that the input of a call, such as a step, has changed, and that the workflow's code
 	// passes the recorded input to another call. It also says that the code takes another number of signals than the
 	// history records. The run is paused.
-	InputMoved = "moved"
+	InputMoved = run.InputMoved
 	// InputAstray says that an unfinished step or other call may get a new effect id after a change of the code, or
 	// that other work may get the call's id. The run is paused until the workflow's code matches the history again,
 	// or a ChangeAnswer covers the call. If the Divergence has a Risk, a retry must accept RiskRepeat instead.
-	InputAstray = "astray"
+	InputAstray = run.InputAstray
 )
 
 // maxInputNotes is the largest number of KindInputChanged events in one run's history.
@@ -203,7 +204,7 @@ func (c *callInputs) takeAsked() (suspects []askedCall) {
 // findMoved describes the first call that has got another call's recorded input. It leaves an input that moves between
 // unfinished calls to the question in astray, if there is one.
 func (m *machine) findMoved(suspects []askedCall, astray *Divergence) *Divergence {
-	asks := astray != nil && astray.question != nil
+	asks := astray != nil && run.Question(astray) != nil
 	for _, call := range suspects {
 		if from, ok := m.inputs.displaced[call.id.input]; ok && (!asks || m.hasResult(call) || m.hasResult(from)) {
 			return &Divergence{
@@ -226,19 +227,19 @@ func (c *callInputs) firstChange() *Divergence {
 
 // noteChangedInputs adds KindInputChanged records to the run's next commit. They tell readers that a call, such as a
 // step, got a different input in a replay. A history gets at most one such event for each name of a call.
-func (r *live) noteChangedInputs(a *Advance) {
+func (r *live) noteChangedInputs(a *run.Advance) {
 	c := &r.m.inputs
 	if r.m.halt != nil || len(a.Records) == 0 && r.m.underway == 0 {
 		return
 	}
-	var notes []Record
+	var notes []run.Record
 	for _, call := range c.changed {
 		if len(c.noted) < maxInputNotes && !slices.Contains(c.noted, call.name) {
 			c.noted = append(c.noted, call.name)
 			r.h.cfg.reporter().Warn(warnings.ChangedCallInput, "the workflow's code has changed the input of a recorded call; check that the run skips or repeats no work",
 				"run", r.run.ID, "workflow", r.run.Type, "call", call.String())
-			data := mustMarshal(InputChange{Kind: call.kind, Name: call.name, First: call.seq})
-			notes = append(notes, Record{Kind: KindInputChanged, Time: r.h.clock.Now(), Data: data})
+			data := run.MustMarshal(run.InputChange{Kind: call.kind, Name: call.name, First: call.seq})
+			notes = append(notes, run.Record{Kind: KindInputChanged, Time: r.h.clock.Now(), Data: data})
 		}
 	}
 	a.Records = slices.Insert(a.Records, 0, notes...)

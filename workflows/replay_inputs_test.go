@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -207,7 +208,7 @@ func TestAStepRecordsItsInputOnceIfAskedTo(t *testing.T) {
 				completed[string](w, "r")
 				got, bytes := "", 0
 				for _, e := range w.eventsOfRun("r")[1:] {
-					var step workflows.StepRecord
+					var step run.StepRecord
 					w.succeeds(json.Unmarshal(e.Data, &step))
 					got += string(step.Input)
 					bytes += step.InputBytes

@@ -8,7 +8,8 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/changes"
-	"github.com/edri-io/edri/workflows/internal/errortext"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/errortext"
 )
 
 // Before the cluster retries or resets a run, it lets a worker replay the history that the repair would leave. These
@@ -28,7 +29,7 @@ type trial struct {
 // answerTrial answers replayrules.TrialQuery. A retry discards failures from the history, and the workflow's code must
 // still match the remaining events. The answer is the number of failures that can be discarded, counted from the end of
 // trial.Doubtful.
-func (h *host) answerTrial(def *definition, run Run, input json.RawMessage) (json.RawMessage, *Error) {
+func (h *host) answerTrial(def *definition, of run.Run, input json.RawMessage) (json.RawMessage, *Error) {
 	var t trial
 	if err := json.Unmarshal(input, &t); err != nil {
 		return nil, undecodable("input of a trial", err)
@@ -36,20 +37,20 @@ func (h *host) answerTrial(def *definition, run Run, input json.RawMessage) (jso
 	var failed error
 	first := sort.Search(len(t.Doubtful), func(i int) bool {
 		r := changes.Repair{Cut: t.Cut, Failures: slices.Concat(t.Doubtful[i:], t.Sure), Retry: true, Answers: t.Answers}
-		halt, err := h.replayRepair(def, run, &r, nil, false)
+		halt, err := h.replayRepair(def, of, &r, nil, false)
 		if halt != nil && len(t.Answers) > 0 {
-			halt, err = h.replayAnswered(def, run, &r)
+			halt, err = h.replayAnswered(def, of, &r)
 		}
 		if err != nil {
 			failed = err
 		}
 		return halt == nil && err == nil
 	})
-	return mustMarshal(map[string]int{"fit": len(t.Doubtful) - first}), toError(failed)
+	return run.MustMarshal(map[string]int{"fit": len(t.Doubtful) - first}), run.ToError(failed)
 }
 
 // answerRepair answers replayrules.RepairQuery.
-func (h *host) answerRepair(def *definition, run Run, q *Query) (json.RawMessage, *Error) {
+func (h *host) answerRepair(def *definition, of run.Run, q *run.Query) (json.RawMessage, *Error) {
 	var r changes.Repair
 	if err := json.Unmarshal(q.Input, &r); err != nil {
 		return nil, undecodable("input of a repair's replay", err)
@@ -59,38 +60,38 @@ func (h *host) answerRepair(def *definition, run Run, q *Query) (json.RawMessage
 			r.Inputs = append(r.Inputs, changes.Input{Kind: e.Kind, Data: e.Data})
 		}
 	}
-	halt, err := h.replayAnswered(def, run, &r)
+	halt, err := h.replayAnswered(def, of, &r)
 	if err != nil {
-		return nil, toError(err)
+		return nil, run.ToError(err)
 	}
 	result := changes.Replayed{Done: halt == nil || halt.reason != reasonStuck} // a busy worker can seem stuck
 	if halt != nil {
-		result.Pause = errortext.Cut(halt.err.Error(), maxMessage)
+		result.Pause = errortext.Cut(halt.err.Error(), run.MaxMessage)
 		if d, ok := halt.details.(*Divergence); ok {
 			result.Pause = "the code asks for " + d.Asked + ", but the history has " + d.Recorded
 			result.Risk = d.Risk
-			if d.question != nil {
-				result.Calls = d.question.calls
+			if run.Question(d) != nil {
+				result.Calls = run.Question(d)
 			}
 		}
 	}
-	return mustMarshal(result), nil
+	return run.MustMarshal(result), nil
 }
 
 // replayAnswered replays a repair, and applies the stored answers as the cluster would. It returns the fault that would
 // pause the run, or nil.
-func (h *host) replayAnswered(def *definition, run Run, r *changes.Repair) (*fault, error) {
+func (h *host) replayAnswered(def *definition, of run.Run, r *changes.Repair) (*fault, error) {
 	var answered []changes.Answered
 	for {
-		halt, err := h.replayRepair(def, run, r, answered, true)
+		halt, err := h.replayRepair(def, of, r, answered, true)
 		if halt == nil || len(answered) == maxAnswerRounds {
 			return nil, err
 		}
 		d, ok := halt.details.(*Divergence)
-		if !ok || d.question == nil {
+		if !ok || run.Question(d) == nil {
 			return halt, nil
 		}
-		decided, ok := changes.Decide(d.question.calls, r.Answers)
+		decided, ok := changes.Decide(run.Question(d), r.Answers)
 		if !ok {
 			return halt, nil
 		}
@@ -99,12 +100,12 @@ func (h *host) replayAnswered(def *definition, run Run, r *changes.Repair) (*fau
 }
 
 // replayRepair replays a repair once. With comparesCalls, it also finds the unfinished calls that the code has changed.
-func (h *host) replayRepair(def *definition, run Run, r *changes.Repair, answered []changes.Answered, comparesCalls bool) (*fault, error) {
-	history := h.repairedHistory(run, r, answered)
+func (h *host) replayRepair(def *definition, of run.Run, r *changes.Repair, answered []changes.Answered, comparesCalls bool) (*fault, error) {
+	history := h.repairedHistory(of, r, answered)
 	if r.Cut != 0 {
-		run.Advance = 0
+		of.Advance = 0
 	}
-	m := newMachine(def, run, h.cfg.StuckAfter)
+	m := newMachine(def, of, h.cfg.StuckAfter)
 	m.inputs.protection.on = comparesCalls
 	h.countWhileStuck(m)
 	defer h.closeMachine(m)
@@ -116,9 +117,9 @@ func (h *host) replayRepair(def *definition, run Run, r *changes.Repair, answere
 		return nil, err
 	}
 	if len(r.Inputs) > 0 {
-		entries := make([]Entry, len(r.Inputs))
+		entries := make([]run.Entry, len(r.Inputs))
 		for i, in := range r.Inputs {
-			entries[i] = Entry{Kind: in.Kind, Time: now, Data: in.Data}
+			entries[i] = run.Entry{Kind: in.Kind, Time: now, Data: in.Data}
 		}
 		m.previewEntries(entries, now)
 	}
@@ -129,8 +130,8 @@ func (h *host) replayRepair(def *definition, run Run, r *changes.Repair, answere
 }
 
 // repairedHistory yields the history that a run would have after a repair and after some answers.
-func (h *host) repairedHistory(run Run, r *changes.Repair, answered []changes.Answered) iter.Seq2[event.Recorded, error] {
-	last, now := run.History[len(run.History)-1].To, h.clock.Now()
+func (h *host) repairedHistory(of run.Run, r *changes.Repair, answered []changes.Answered) iter.Seq2[event.Recorded, error] {
+	last, now := of.History[len(of.History)-1].To, h.clock.Now()
 	var added []event.Recorded
 	add := func(kind string, data []byte) {
 		e := event.Recorded{Revision: last + event.Revision(len(added)) + 1}
@@ -139,7 +140,7 @@ func (h *host) repairedHistory(run Run, r *changes.Repair, answered []changes.An
 	}
 	if r.Cut != 0 {
 		last = event.Revision(r.Cut)
-		reset := ResetRecord{Revision: last, Retry: r.Retry}
+		reset := run.ResetRecord{Revision: last, Retry: r.Retry}
 		for _, failure := range r.Failures {
 			reset.Failures = append(reset.Failures, event.Revision(failure))
 		}
@@ -148,13 +149,13 @@ func (h *host) repairedHistory(run Run, r *changes.Repair, answered []changes.An
 				reset.Children = append(reset.Children, identityOf(in.Data).Seq)
 			}
 		}
-		add(KindReset, mustMarshal(reset))
+		add(KindReset, run.MustMarshal(reset))
 	}
 	for _, a := range answered {
 		add(KindChangesAnswered, a.Encode())
 	}
 	return func(yield func(event.Recorded, error) bool) {
-		for e, err := range h.cluster.History(h.base, run.ID, run.History) {
+		for e, err := range h.cluster.History(h.base, of.ID, of.History) {
 			if e.Revision > last {
 				break
 			}

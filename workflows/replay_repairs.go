@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // The type asked holds the latest history record that started an operation. It is kept so that the operation can be
@@ -17,12 +18,12 @@ import (
 type asked struct {
 	kind string
 	data []byte
-	do   Command
+	do   run.Command
 	at   event.Revision // the record's revision; 0 if the record is new, or the operation needs none
 }
 
 // emitOpen records the start of an operation with machine.emit. It keeps the record, so that a reset can repeat it.
-func (m *machine) emitOpen(o *op, kind string, data []byte, do Command) {
+func (m *machine) emitOpen(o *op, kind string, data []byte, do run.Command) {
 	if m.hold(o) {
 		o.opened = asked{kind: kind, data: data, do: do}
 		return
@@ -44,7 +45,7 @@ func (m *machine) emitOpen(o *op, kind string, data []byte, do Command) {
 //
 // After a retry of the run, the worker asks for the operations in the same way, but the cluster continues
 // the earlier work instead of starting it again. Steps keep their heartbeats.
-func (m *machine) applyReset(cut event.Revision, reset *ResetRecord) {
+func (m *machine) applyReset(cut event.Revision, reset *run.ResetRecord) {
 	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
 		o := m.ops[seq]
 		if o == nil || o.done {
@@ -112,7 +113,7 @@ func (m *machine) readRepairs(history iter.Seq2[event.Recorded, error]) error {
 
 // readReset notes which earlier failures a reset discards. The workflow's code must not see these failures.
 func (m *machine) readReset(e *event.Recorded) error {
-	var reset ResetRecord
+	var reset run.ResetRecord
 	if err := json.Unmarshal(e.Data, &reset); err != nil {
 		return fmt.Errorf("read history of run %s: revision %d: decode reset: %w", m.run.ID, e.Revision, err)
 	}
@@ -165,7 +166,7 @@ func (o *op) restartsLater() bool {
 
 // loadRepairs finds the events for machine.readRepairs. Each of them starts a new range of Run.History, so loadRepairs
 // reads only the first event of each later range.
-func (h *host) loadRepairs(m *machine, run *Run) error {
+func (h *host) loadRepairs(m *machine, run *run.Run) error {
 	if len(run.History) < 2 {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Taking a signal leaves no event in the history. New code could therefore pass a signal to a step that has
@@ -91,19 +92,19 @@ func (m *machine) unrecordedTaken() (counts []ids.Taken) {
 
 // needsEventForTaken reports whether a call of the code has taken signals, and has no record to carry the counts. That
 // happens if the history has its inputs already, such as the signals that came with the run's start.
-func (m *machine) needsEventForTaken(records []Record) bool {
+func (m *machine) needsEventForTaken(records []run.Record) bool {
 	return lastEventOf(records) == nil && m.end == nil && m.rules() >= replayrules.Defaults07 && len(m.unrecordedTaken()) > 0
 }
 
 // recordTaken adds the changed counts to the last of the records that describe a call of the workflow's code.
-func (m *machine) recordTaken(records []Record) {
+func (m *machine) recordTaken(records []run.Record) {
 	last := lastEventOf(records)
 	if last == nil {
 		return
 	}
 	for _, count := range m.unrecordedTaken() {
 		m.taken.note(count)
-		last.addWords(count.String())
+		last.AddWords(count.String())
 	}
 	m.taken.changed = false
 }
@@ -139,7 +140,7 @@ func (m *machine) compareTaken(next recorded) {
 
 func (m *machine) otherCount(sum uint32) *Divergence {
 	name := m.taken.names[sum]
-	if i := slices.IndexFunc(m.unread, func(s SignalReceived) bool { return ids.NameSum(s.Name) == sum }); i >= 0 {
+	if i := slices.IndexFunc(m.unread, func(s run.SignalReceived) bool { return ids.NameSum(s.Name) == sum }); i >= 0 {
 		name = m.unread[i].Name
 	}
 	return &Divergence{

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // tape buffers the events that a replay has read but not yet given to the workflow's code. It groups them into
@@ -103,7 +104,7 @@ func (t *tape) ask(r recorded) {
 
 // join merges the last inputs into one call of the workflow's code, as the KindCalled event r describes.
 func (t *tape) join(r recorded) error {
-	var record CallRecord
+	var record run.CallRecord
 	if err := json.Unmarshal(r.data, &record); err != nil {
 		return fmt.Errorf("read history: revision %d: decode %s: %w", r.revision, r.kind, err)
 	}

@@ -2,8 +2,9 @@ package workflows
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/errortext"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/workflows/internal/errortext"
 )
 
 // Code that cannot decode a new value gets an error, and may catch it. But if an earlier deploy of the workflow has
@@ -78,8 +79,8 @@ func (m *machine) judgeDoubt() {
 }
 
 func (m *machine) pauseByValue(message string) {
-	e := invalid("the code cannot decode the recorded %s", errortext.Cut(message, maxMessage))
-	m.fail(&fault{reason: reasonUndecodable, details: Note{Reason: e.Message}, err: e})
+	e := run.Invalid("the code cannot decode the recorded %s", errortext.Cut(message, run.MaxMessage))
+	m.fail(&fault{reason: reasonUndecodable, details: run.Note{Reason: e.Message}, err: e})
 }
 
 // announcesCounts reports whether the run's next commit must carry the marker ids.CountsUndecoded. The marker says that

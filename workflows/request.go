@@ -5,14 +5,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/workflows/internal/errortext"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/errortext"
 )
 
 // DefaultRequestTimeout is the default of RequestOptions.Timeout.
@@ -78,9 +78,9 @@ func (r Request[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	}
 	data, err := m.encodeSent("data of request "+r.typ, in, lossless.OwnType)
 	options := r.options
-	options.Timeout = min(max(minRequestTimeout, options.Timeout), maxRequestTimeout)
+	options.Timeout = min(max(run.MinRequestTimeout, options.Timeout), run.MaxRequestTimeout)
 	if err == nil && options.Timeout != r.options.Timeout && !m.replay.recorded(KindRequestSent, o.seq) {
-		err = invalid("request %s: a timeout of %v is not within 1 ms and 30 days", r.typ, r.options.Timeout)
+		err = run.Invalid("request %s: a timeout of %v is not within 1 ms and 30 days", r.typ, r.options.Timeout)
 	}
 	if err != nil {
 		o.resolve(nil, err)
@@ -98,7 +98,7 @@ func (m *machine) send(o *op) {
 	r := o.request
 	e := event.Event{
 		ID:         fmt.Sprintf("%d/%d/%d", m.run.Number, o.seq, o.attempt),
-		Source:     sourceOf(m.def.name),
+		Source:     run.SourceOf(m.def.name),
 		Type:       r.typ,
 		Subject:    r.options.Subject,
 		Extensions: map[string]event.Value{event.AttrKind: event.String(event.KindRequest)},
@@ -118,15 +118,12 @@ func (m *machine) send(o *op) {
 		err = event.CheckUnreserved(stream, e.Type)
 	}
 	if err != nil {
-		o.resolve(nil, refusal(err))
+		o.resolve(nil, run.Refusal(err))
 		return
 	}
-	data := mustMarshal(RequestRecord{Seq: o.seq, Name: r.typ, Attempt: o.attempt, Timeout: r.options.Timeout.String(), Compensation: o.compensates()})
-	m.emitOpen(o, KindRequestSent, data, SendRequest{Seq: o.seq, Stream: r.options.Stream, Event: e, Timeout: r.options.Timeout})
+	data := run.MustMarshal(run.RequestRecord{Seq: o.seq, Name: r.typ, Attempt: o.attempt, Timeout: r.options.Timeout.String(), Compensation: o.compensates()})
+	m.emitOpen(o, KindRequestSent, data, run.SendRequest{Seq: o.seq, Stream: r.options.Stream, Event: e, Timeout: r.options.Timeout})
 }
-
-// sourceOf is the source of the events that the runs of a workflow make.
-func sourceOf(workflow string) string { return "/workflows/" + url.PathEscape(workflow) }
 
 func (m *machine) applyExpired(in input, seq uint64) {
 	if o := m.find(in, seq, opRequest); o != nil && o.state == opAsked {
@@ -135,14 +132,14 @@ func (m *machine) applyExpired(in input, seq uint64) {
 	}
 }
 
-func (m *machine) applyResponse(in input, r ResponseReceived) {
+func (m *machine) applyResponse(in input, r run.ResponseReceived) {
 	o := m.find(in, r.Seq, opRequest)
 	if o == nil || o.state != opAsked {
 		return
 	}
 	e, err := event.DecodeJSON(r.Response)
 	if err != nil {
-		o.resolve(nil, invalid("response to %s: %v", o.name, err))
+		o.resolve(nil, run.Invalid("response to %s: %v", o.name, err))
 		return
 	}
 	if strings.HasPrefix(e.DataContentType, "application/problem+json") {
@@ -158,13 +155,13 @@ func problemOf(data []byte) *Error {
 		Type, Title, Detail string
 		Status              int
 	}
-	e := &Error{Type: ErrorProblem, Message: "a problem that is no JSON", Details: mustMarshal(string(data))}
+	e := &Error{Type: ErrorProblem, Message: "a problem that is no JSON", Details: run.MustMarshal(string(data))}
 	if err := json.Unmarshal(data, &p); err != nil {
 		return e
 	}
 	// Encode the details as a history stores them, so that limits apply to their real size. An escaped character
 	// takes six bytes.
-	e.Details, e.Message = mustMarshal(json.RawMessage(data)), p.Title
+	e.Details, e.Message = run.MustMarshal(json.RawMessage(data)), p.Title
 	if p.Type != "" && p.Type != "about:blank" {
 		e.Type = p.Type
 	}
@@ -185,8 +182,8 @@ func (m *machine) failRequest(o *op, err *Error) {
 		return
 	}
 	o.leaveAsked(opBackoff)
-	failed := &FailedRequest{Name: o.name, Attempt: o.attempt, Error: errortext.Cut(err.Error(), maxRequestErrorBytes)}
-	m.emitOpen(o, KindTimerSet, mustMarshal(TimerRecord{Seq: o.seq, For: wait.String(), Failed: failed}), SetTimer{o.seq, wait})
+	failed := &run.FailedRequest{Name: o.name, Attempt: o.attempt, Error: errortext.Cut(err.Error(), maxRequestErrorBytes)}
+	m.emitOpen(o, KindTimerSet, run.MustMarshal(run.TimerRecord{Seq: o.seq, For: wait.String(), Failed: failed}), run.SetTimer{Seq: o.seq, After: wait})
 }
 
 // jitter returns a pseudo-random number in [0, 1) for the operation's current attempt. Each replay gets the

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // waits asks for one of each that a run can wait for, all at once.
@@ -62,7 +63,7 @@ var beforeReset = []string{
 
 func TestARunThatWasResetAsksAgainForWhatItWaitsFor(t *testing.T) {
 	t.Parallel()
-	m := newMachine(waits.definition(), Run{ID: "r", Number: 9, Type: "waits", Version: 1}, time.Minute)
+	m := newMachine(waits.definition(), run.Run{ID: "r", Number: 9, Type: "waits", Version: 1}, time.Minute)
 	defer m.close()
 	err := m.replayAll(func(yield func(event.Recorded, error) bool) {
 		for _, e := range told(beforeReset...) {
@@ -75,14 +76,14 @@ func TestARunThatWasResetAsksAgainForWhatItWaitsFor(t *testing.T) {
 		t.Fatalf("replay: %v, %+v", err, m.halt)
 	}
 	var got []string
-	records, _ := m.take(len(m.out), &new(Advance).Effects)
+	records, _ := m.take(len(m.out), &new(run.Advance).Effects)
 	for _, r := range records {
 		got = append(got, fmt.Sprintf("%s %T", r.Kind, r.Do))
-		if c, ok := r.Do.(SendRequest); ok && c.Event.ID != "9/5/1" {
+		if c, ok := r.Do.(run.SendRequest); ok && c.Event.ID != "9/5/1" {
 			t.Errorf("the request has the id %q", c.Event.ID)
 		}
 	}
-	want := "timer.set workflows.SetTimer; event.awaited workflows.AwaitEvent; child.started workflows.StartChild; request.sent workflows.SendRequest"
+	want := "timer.set run.SetTimer; event.awaited run.AwaitEvent; child.started run.StartChild; request.sent run.SendRequest"
 	if s := strings.Join(got, "; "); s != want {
 		t.Errorf("asked again for\n\t%s, want\n\t%s", s, want)
 	}

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Retry is a retry policy. The zero Retry retries for ever, after 1 s, 2 s, 4 s … up to 100 s, with
@@ -55,7 +57,7 @@ func (r *Retry) again(attempt int, err *Error, random func() float64) (time.Dura
 	if jitter := min(1, cmp.Or(r.Jitter, 0.2)); jitter > 0 {
 		wait *= 1 + jitter*(2*random()-1)
 	}
-	wait = min(wait, float64(maxTimer))
+	wait = min(wait, float64(run.MaxTimer))
 	// Round to milliseconds, which are precise enough and easier to read in a history.
 	return max(time.Millisecond, time.Duration(wait).Round(time.Millisecond)), true
 }

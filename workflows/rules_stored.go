@@ -12,14 +12,6 @@ import (
 // they give its history its meaning. Only workflow code follows these rules. Steps follow them in three things: their
 // effect ids, their tolerance of lossy values (values_stored.go), and the ids of their delayed events.
 
-// rules returns the rules of an assigned run. The leader names none for a run that was started before runs had keys.
-func (r *Run) rules() uint32 {
-	if r.Rules == 0 && r.Advance == 0 {
-		return replayrules.AllInputs // the newest rules that need no key
-	}
-	return max(replayrules.EachInput, r.Rules)
-}
-
 // rules returns the rules of the machine's run, also if Check has only the run's history.
 func (m *machine) rules() uint32 { return max(m.run.Rules, m.replay.rules) }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -36,7 +37,7 @@ func TestByRules1AnEndWithUnreadEntriesLooksAgain(t *testing.T) {
 			inOldWorld(t, func(w *world) {
 				// The signal comes while the end is on its way.
 				sent := false
-				w.OnAdvance(func(a *workflows.Advance) workflowstest.Fate {
+				w.OnAdvance(func(a *run.Advance) workflowstest.Fate {
 					if !sent && a.Advance > 1 {
 						sent = true
 						go func() { _ = w.Signal("r", "word", "late") }()
@@ -72,7 +73,7 @@ func TestByRules1AnEndInsists(t *testing.T) {
 			_ = w.Signal("r", "go", 1)
 		}
 		sent := 0
-		w.OnAdvance(func(*workflows.Advance) (f workflowstest.Fate) { sent++; return f })
+		w.OnAdvance(func(*run.Advance) (f workflowstest.Fate) { sent++; return f })
 		w.work()
 		completed[int](w, "r")
 		if got := w.kinds("r"); !slices.Equal(got, []string{"started", "signal.received", "completed", "unhandled", "unhandled"}) {
@@ -88,9 +89,9 @@ func TestByRules1AnEndInsists(t *testing.T) {
 func TestByRules1AnEndThatIsRefusedIsInsistedOn(t *testing.T) {
 	inOldWorld(t, func(w *world) {
 		refused := 0
-		w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+		w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 			for _, r := range a.Records {
-				if end, ok := r.Do.(workflows.End); ok && !end.Insist {
+				if end, ok := r.Do.(run.End); ok && !end.Insist {
 					refused++
 					f.Refuse = event.Errorf(event.CodeCheckFailed, "entries were not consumed")
 				}

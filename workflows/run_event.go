@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // statusAfter maps each kind of run event to the status that the run has afterwards.
@@ -66,8 +67,8 @@ func ParseRunEvent(e event.Event) (RunEvent, error) {
 		return RunEvent{}, fmt.Errorf("read the source of a run event: %w", err)
 	}
 	var data struct {
-		Note
-		EndRecord
+		run.Note
+		run.EndRecord
 		Continues uint64 `json:"continues,string"`
 		From      uint64 `json:"from,string"`
 	}

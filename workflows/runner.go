@@ -246,7 +246,7 @@ func (r *Runner) hosts(c Cluster, epoch event.Epoch) []*host {
 			hosts = append(hosts, newHost(r, c))
 			hosts[n].epoch = epoch
 		}
-		hosts[n].defs[Workflow{d.name, d.version}] = d
+		hosts[n].defs[Workflow{Type: d.name, Version: d.version}] = d
 	}
 	return hosts
 }

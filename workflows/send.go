@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -31,12 +32,12 @@ func SignalRun(ctx Context, run, name string, in any) error {
 	return err
 }
 
-func sendSignal(ctx Context, run, name string, in any) *op {
-	return send(ctx, KindSignalSent, func(o *op, c *Send, r *sendRecord) error {
+func sendSignal(ctx Context, id, name string, in any) *op {
+	return send(ctx, KindSignalSent, func(o *op, c *run.Send, r *sendRecord) error {
 		input, err := ctx.s.m.encodeSent("input of signal "+name, in, lossless.OwnType)
-		o.m.identify(o, input, KindSignalSent, name, run)
-		c.Run, c.Signal, r.ID, r.Name = run, &Signal{name, input}, run, name
-		return cmp.Or(err, checkRunID(run), checkName("signal", name))
+		o.m.identify(o, input, KindSignalSent, name, id)
+		c.Run, c.Signal, r.ID, r.Name = id, &Signal{Name: name, Input: input}, id, name
+		return cmp.Or(err, run.CheckRunID(id), checkName("signal", name))
 	})
 }
 
@@ -56,17 +57,17 @@ func SpawnNamed(ctx Context, workflow string, in any, options StartOptions) (Run
 // sendStart starts an operation that spawns a run. If options.ID is empty, it sets the default ID there.
 func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op {
 	m := ctx.s.m
-	return send(ctx, KindRunStarted, func(o *op, c *Send, r *sendRecord) error {
+	return send(ctx, KindRunStarted, func(o *op, c *run.Send, r *sendRecord) error {
 		chosenID := options.ID
 		options.ID = cmp.Or(options.ID, m.lastingIDOf(KindRunStarted, c.Seq))
 		start, err := (&definition{name: workflow}).start(in, *options)
 		m.identify(o, start.Input, KindRunStarted, workflow, chosenID)
 		c.Start, r.ID, r.Type = &start, start.ID, workflow
 		if err != nil {
-			return refusal(err)
+			return run.Refusal(err)
 		}
 		if err := start.CheckPassSignal(); err != nil {
-			return refusal(err)
+			return run.Refusal(err)
 		}
 		start.SameWorkflow = start.Conflict == ConflictUse && m.rules() >= replayrules.Defaults07
 		m.mustArrive("input of workflow "+workflow, in, lossless.OwnType)
@@ -75,7 +76,7 @@ func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op 
 			err = checkName("signal", s.Name)
 		}
 		err = cmp.Or(err, m.inheritMemo(&start))
-		return cmp.Or(err, start.check())
+		return cmp.Or(err, run.CheckStart(&start))
 	})
 }
 
@@ -88,7 +89,7 @@ func EmitAt(ctx Context, at time.Time, stream, typ string, data any) error {
 
 func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
 	m := ctx.s.m
-	return send(ctx, KindEventDelayed, func(o *op, c *Send, r *sendRecord) error {
+	return send(ctx, KindEventDelayed, func(o *op, c *run.Send, r *sendRecord) error {
 		var effects managers.Effects
 		effects.EmitAt(at, stream, typ, m.eventData(typ, data))
 		c.Later, r.Type = &effects.Appends[0], typ
@@ -100,20 +101,20 @@ func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
 		} else {
 			m.identify(o, nil, KindEventDelayed, typ, stream, string(e.Data))
 		}
-		e.ID, e.Source = m.effectIDs(o).event("later"), sourceOf(m.def.name)
+		e.ID, e.Source = m.effectIDs(o).event("later"), run.SourceOf(m.def.name)
 		if m.run.Correlation != "" {
 			e.Extensions = map[string]event.Value{event.AttrCorrelation: event.String(m.run.Correlation)}
 		}
 		if year := at.UTC().Year(); year < 1970 || year > 2199 {
-			return invalid("time of event %s: %v is not within 1970 and 2199", typ, at)
+			return run.Invalid("time of event %s: %v is not within 1970 and 2199", typ, at)
 		}
 		r.At = at.UTC()
-		if len(e.Data) > maxPayload {
-			return tooLarge("data of event "+typ, len(e.Data), maxPayload)
+		if len(e.Data) > run.MaxPayload {
+			return run.TooLarge("data of event "+typ, len(e.Data), run.MaxPayload)
 		}
 		stream = cmp.Or(stream, e.Source)
 		if err := cmp.Or(effects.Err(), e.Validate(), event.CheckStream("stream", stream), event.CheckUnreserved(stream, typ)); err != nil {
-			return refusal(err)
+			return run.Refusal(err)
 		}
 		return nil
 	})
@@ -121,22 +122,22 @@ func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
 
 func checkName(what, name string) error {
 	if err := event.CheckName(what, name); err != nil {
-		return refusal(err)
+		return run.Refusal(err)
 	}
 	return nil
 }
 
 // send starts an operation for a Send command. The describe callback fills in the command and its history record.
-func send(ctx Context, kind string, describe func(*op, *Send, *sendRecord) error) *op {
+func send(ctx Context, kind string, describe func(*op, *run.Send, *sendRecord) error) *op {
 	m := ctx.s.m
 	m.enterChanging()
 	o := m.open(ctx.s, opSend, "")
 	if !o.done {
-		c, r := Send{Seq: o.seq}, sendRecord{Seq: o.seq}
+		c, r := run.Send{Seq: o.seq}, sendRecord{Seq: o.seq}
 		if err := describe(o, &c, &r); err != nil && !m.replay.recorded(kind, o.seq) {
 			o.resolve(nil, err)
 		} else {
-			m.emitOpen(o, kind, mustMarshal(r), c)
+			m.emitOpen(o, kind, run.MustMarshal(r), c)
 		}
 	}
 	return o

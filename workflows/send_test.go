@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -59,7 +60,7 @@ func TestRunsTalkToRunsOnceWhereverTheWorkerDies(t *testing.T) {
 					w.flows = append(w.flows, listens)
 					w.crash()
 					advances := 0
-					w.OnAdvance(func(*workflows.Advance) (f workflowstest.Fate) {
+					w.OnAdvance(func(*run.Advance) (f workflowstest.Fate) {
 						if advances++; advances == at+1 {
 							return fate
 						}
@@ -136,7 +137,7 @@ func TestTheCodeDoesNotOvertakeTheEffectsOfAStep(t *testing.T) {
 					w.flows = append(w.flows, listens)
 					w.crash()
 					next := fate
-					w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+					w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 						if len(a.Effects.Runs) > 0 {
 							f, next = next, f // only once
 						}

@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // Channel receives the signals with one name. Signals are kept in order until the workflow's code receives
@@ -24,7 +25,7 @@ func Signals[T any](ctx Context, name string) Channel[T] {
 }
 
 func (c Channel[T]) index() int {
-	return slices.IndexFunc(c.m.signals(), func(s SignalReceived) bool { return s.Name == c.name })
+	return slices.IndexFunc(c.m.signals(), func(s run.SignalReceived) bool { return s.Name == c.name })
 }
 
 func (c Channel[T]) ready() bool {
@@ -64,12 +65,12 @@ func (m *machine) awaitedSignals() []string {
 const maxUnreadNames = 100
 
 // unreadByName counts the signals that the workflow's code has not received.
-func (m *machine) unreadByName() (counts []SignalCount) {
+func (m *machine) unreadByName() (counts []run.SignalCount) {
 	for _, s := range m.unread {
-		if i := slices.IndexFunc(counts, func(c SignalCount) bool { return c.Name == s.Name }); i >= 0 {
+		if i := slices.IndexFunc(counts, func(c run.SignalCount) bool { return c.Name == s.Name }); i >= 0 {
 			counts[i].Count++
 		} else if len(counts) < maxUnreadNames {
-			counts = append(counts, SignalCount{s.Name, 1})
+			counts = append(counts, run.SignalCount{Name: s.Name, Count: 1})
 		}
 	}
 	return counts
@@ -162,7 +163,7 @@ func (c Channel[T]) take() (value T, ok bool, err error) {
 	c.m.taken.take(c.name)
 	if err := decode(signal.Input, &value); err != nil {
 		made := c.m.cannotDecode(foreign.OfSignal, "input of signal "+c.name, err)
-		made.signal = c.name
+		run.NotesOf(made).Signal = c.name
 		return value, true, made
 	}
 	return value, true, nil
@@ -180,8 +181,8 @@ type signalDetails struct {
 // does nothing in a replay, because a run of an older release may have ended that way.
 func (m *machine) pauseBySignal(err error) {
 	e := (*Error)(nil)
-	if errors.As(err, &e) && e.signal != "" && !m.replay.expects() {
-		m.fail(&fault{reason: reasonSignal, details: signalDetails{e.Message, e.signal}, err: e})
+	if errors.As(err, &e) && run.NotesOf(e).Signal != "" && !m.replay.expects() {
+		m.fail(&fault{reason: reasonSignal, details: signalDetails{e.Message, run.NotesOf(e).Signal}, err: e})
 	}
 }
 

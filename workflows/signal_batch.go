@@ -3,6 +3,8 @@ package workflows
 import (
 	"cmp"
 	"time"
+
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 const defaultBatch = 1000
@@ -28,7 +30,7 @@ func (s SignalOf[In]) ReceiveBatch(ctx Context, options BatchOptions) ([]In, err
 func (c Channel[T]) ReceiveBatch(ctx Context, options BatchOptions) ([]T, error) {
 	c.m.enterChanging()
 	if options.Max < 0 || options.Quiet < 0 || options.Within < 0 {
-		return nil, invalid("batch of signal %s: Max, Quiet and Within must not be negative: %+v", c.name, options)
+		return nil, run.Invalid("batch of signal %s: Max, Quiet and Within must not be negative: %+v", c.name, options)
 	}
 	options.Max = cmp.Or(options.Max, defaultBatch)
 	for {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -21,7 +22,7 @@ func TestASignalThatOnlyALoserReceivesIsUnfinishedWork(t *testing.T) {
 	})
 	inWorld(t, func(w *world) {
 		var last []workflows.Unfinished
-		w.OnAdvance(func(a *workflows.Advance) workflowstest.Fate {
+		w.OnAdvance(func(a *run.Advance) workflowstest.Fate {
 			last = a.Unfinished
 			return workflowstest.Fate{}
 		})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -117,7 +118,7 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	}
 	call, err := m.newStepCall(o, s.spec, in, lossless.ReaderOf[In]())
 	if s.spec.err != nil {
-		err = refusal(s.spec.err)
+		err = run.Refusal(s.spec.err)
 	}
 	if err == nil {
 		err = s.spec.options.checkQueue()
@@ -165,11 +166,11 @@ func (o *op) startTotalTimeout() {
 
 // emitStarted records the start of an at-most-once step.
 func (m *machine) emitStarted(o *op) {
-	m.emitOpen(o, KindStepStarted, o.stepData(&StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
+	m.emitOpen(o, KindStepStarted, o.stepData(&run.StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
 	o.lost = m.begunBefore(o) || o.opened.at != 0
 }
 
-func (m *machine) applyStep(in input, r StepRecord) {
+func (m *machine) applyStep(in input, r run.StepRecord) {
 	o := m.find(in, r.Seq, opStep)
 	if m.halt != nil {
 		return
@@ -180,7 +181,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 			asked, id = o.asking(), o.identity()
 		}
 		if in.data == nil {
-			in.data = appendStep(nil, &r)
+			in.data = run.AppendStep(nil, &r)
 		}
 		m.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, asked, id)
 		return
@@ -209,7 +210,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 	case r.Blocks, m.replay.undone[in.at] != 0:
 		o.block(r.Error)
 	case r.Error == nil:
-		o.resolve(nil, &Error{Type: anonymous})
+		o.resolve(nil, &Error{Type: run.Anonymous})
 	default:
 		m.noteOversize(o, r.Error)
 		o.resolve(nil, r.Error)

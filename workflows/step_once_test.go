@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -19,7 +20,7 @@ func TestALossBeforeItsStartDoesNotUseUpTheRepetitionOfAnAtMostOnceStep(t *testi
 			w.Fatalf("the run is %s: %v", r.Status, r.Err)
 		}
 		lost := false
-		w.OnAdvance(func(*workflows.Advance) workflowstest.Fate {
+		w.OnAdvance(func(*run.Advance) workflowstest.Fate {
 			first := !lost
 			lost = true
 			return workflowstest.Fate{LoseBefore: first}

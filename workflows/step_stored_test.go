@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -76,15 +77,15 @@ func TestARunReplaysWithTheOptionsThatWithUsedToDrop(t *testing.T) {
 // heldLevel is a cluster that tells its workers of the level before feature.InheritedAttempts.
 type heldLevel struct {
 	workflows.Cluster
-	workflows.Session
+	run.Session
 }
 
-func (h heldLevel) Work(ctx context.Context, w workflows.Worker) (_ workflows.Session, err error) {
+func (h heldLevel) Work(ctx context.Context, w run.Worker) (_ run.Session, err error) {
 	h.Session, err = h.Cluster.Work(ctx, w)
 	return h, err
 }
 
-func (h heldLevel) Receive() ([]workflows.Message, error) {
+func (h heldLevel) Receive() ([]run.Message, error) {
 	messages, err := h.Session.Receive()
 	for _, m := range messages {
 		if m.Assign != nil {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
@@ -200,7 +201,7 @@ func TestAtMostOnceStepThatNoWorkerBegan(t *testing.T) {
 		return calls, nil
 	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 1}})
 	inWorld(t, func(w *world) {
-		w.OnAdvance(func(*workflows.Advance) workflowstest.Fate {
+		w.OnAdvance(func(*run.Advance) workflowstest.Fate {
 			return workflowstest.Fate{Refuse: event.Errorf(event.CodeUnavailable, "not now")}
 		})
 		w.start("once", "r", nil)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
@@ -226,7 +227,7 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 	out, err = t.callWithMiddleware(ctx)
 	returned = true
 	if broken := nilerror.Check(err); broken != nil { // pause the run, because the step may have succeeded
-		return nil, refusedResult{invalid("%v", broken)}
+		return nil, run.RefusedResult{Err: run.Invalid("%v", broken)}
 	}
 	return out, err
 }
@@ -240,8 +241,8 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 			res.out, res.effects = out, t.effects
 			res.firstBegan = t.firstBegan
 		} else {
-			if refused, ok := errors.AsType[refusedResult](err); ok {
-				err, res.pauses = refused.error, true
+			if refused, ok := errors.AsType[run.RefusedResult](err); ok {
+				err, res.pauses = refused.Err, true
 			}
 			res.err = t.failure(err)
 		}

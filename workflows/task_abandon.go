@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Nothing can stop a step function that ignores its context. Such a function blocks a slot, which is the worker's
@@ -120,7 +121,7 @@ func (t *task) interrupt(o *op) {
 	}
 	go func() {
 		if t.outlasts(stopTime) && t.called.Load() {
-			t.report(nil, canceled(fmt.Sprintf("the step did not stop within %v of a timeout, and may still take effect", stopTime)))
+			t.report(nil, run.Cancellation(fmt.Sprintf("the step did not stop within %v of a timeout, and may still take effect", stopTime)))
 			t.abandon(0)
 		}
 	}()

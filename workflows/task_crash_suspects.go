@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // A step may crash its worker, and all other steps on that worker are lost with it. A step becomes a suspect if it
@@ -80,7 +81,7 @@ func (o *op) countedAttempts(res *result) int {
 }
 
 // applySuspicion updates o.suspicion from an event of the step. Call it before o.attempt is set from that event.
-func (o *op) applySuspicion(kind string, r *StepRecord) {
+func (o *op) applySuspicion(kind string, r *run.StepRecord) {
 	s := &o.suspicion
 	switch {
 	case r.Suspect == suspectSpared:

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/format/effecterr"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -39,16 +40,16 @@ func (t *task) complete() error {
 		return invalidEffects("effects", err)
 	}
 	if e.Response != nil {
-		return invalid("effects: a step has no request to respond to")
+		return run.Invalid("effects: a step has no request to respond to")
 	}
 	for _, check := range e.Checks {
 		// Refuse a check of the run's own history: its failure would look like another worker's commit.
 		if check.Stream == HistoryStream(t.r.run.ID) {
-			return invalid("effects: a step cannot check the history of its own run")
+			return run.Invalid("effects: a step cannot check the history of its own run")
 		}
 	}
 	for i := range e.Cancels {
-		e.Cancels[i].Source = cmp.Or(e.Cancels[i].Source, sourceOf(t.r.run.Type))
+		e.Cancels[i].Source = cmp.Or(e.Cancels[i].Source, run.SourceOf(t.r.run.Type))
 	}
 	guardsDuplicates := changesBesideAppends(e)
 	for i := range e.Appends {
@@ -62,7 +63,7 @@ func (t *task) complete() error {
 			e.Appends[i].IDPerTime = true
 		}
 		if made.Source == "" {
-			made.Source = sourceOf(t.r.run.Type)
+			made.Source = run.SourceOf(t.r.run.Type)
 		}
 		if _, own := made.Extensions[event.AttrCorrelation]; !own && t.r.run.Correlation != "" {
 			made.Extensions = maps.Clone(made.Extensions)
@@ -86,7 +87,7 @@ func (t *task) complete() error {
 	}
 	for i, k := range e.Keys {
 		if k.Key == "" {
-			return invalid("key of change %d: is missing", i)
+			return run.Invalid("key of change %d: is missing", i)
 		}
 	}
 	return nil

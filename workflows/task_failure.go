@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
@@ -18,25 +19,25 @@ import (
 // failure returns the error to record for a failed attempt. It returns nil if the attempt does not count, because
 // the worker has interrupted it.
 func (t *task) failure(err error) *Error {
-	var which timeoutError
+	var which run.TimeoutError
 	switch cause := context.Cause(t.ctx); {
 	case errors.As(err, &which):
 		return t.timedOut(string(which))
 	case errors.Is(cause, errStepCanceled) && (errors.Is(err, errStepCanceled) || errors.Is(err, context.Canceled)):
 		if !t.called.Load() && !t.attached && t.after == 0 {
-			return canceled(notUnderWay)
+			return run.Cancellation(notUnderWay)
 		}
-		return canceled("the step was canceled")
+		return run.Cancellation("the step was canceled")
 	case cause != nil && !errors.Is(cause, errStepCanceled):
 		return nil
 	}
-	e := t.withLoss(toRecorded(err))
+	e := t.withLoss(run.ToRecorded(err))
 	if v, ok := errors.AsType[verdict](err); ok {
-		e = e.withVerdict(v)
+		e = withVerdict(e, v)
 	}
 	listed := t.step.options.Retry.NonRetryable
 	if !slices.Contains(listed, e.Type) && hasListedType(err, listed) {
-		return toError(Final(e))
+		return run.ToError(Final(e))
 	}
 	return e
 }
@@ -49,14 +50,14 @@ type verdict interface {
 }
 
 // withVerdict returns a step's error, changed to end the step's attempts or to set the wait before the next attempt.
-func (e *Error) withVerdict(v verdict) *Error {
+func withVerdict(e *Error, v verdict) *Error {
 	made, s := *e, v.Settlement()
-	if made.Type == goTypeName(v) {
-		made.Type = typeName(v.Unwrap())
+	if made.Type == run.GoTypeName(v) {
+		made.Type = run.TypeName(v.Unwrap())
 	}
 	made.Final = made.Final || s.Verb == managers.Park
-	made.retryIn = s.Delay
-	return made.bounded()
+	run.NotesOf(&made).RetryIn = s.Delay
+	return run.Bounded(&made)
 }
 
 // levelOf returns the log level of a failed attempt. An error that the step has declared as final, such as a declined
@@ -74,11 +75,11 @@ func hasListedType(err error, types []string) bool {
 	if err == nil {
 		return false
 	}
-	name := goTypeName(err)
+	name := run.GoTypeName(err)
 	if strings.HasPrefix(name, "errors.") || strings.HasPrefix(name, "fmt.") || name == "managers.verdict" {
-		return slices.ContainsFunc(wrapped(err), func(inner error) bool { return hasListedType(inner, types) })
+		return slices.ContainsFunc(run.Unwrap(err), func(inner error) bool { return hasListedType(inner, types) })
 	}
-	return slices.Contains(types, asError(err).Type)
+	return slices.Contains(types, run.AsError(err).Type)
 }
 
 func (t *task) timedOut(which string) *Error {
@@ -140,8 +141,8 @@ func (t *task) stopAtRefusal(err error) error {
 	if _, ok := errors.AsType[lossless.Refused](err); !ok {
 		return err
 	}
-	if t.step.options.Retry.failsAfter(asError(err).Type) == 0 {
-		return refusedResult{Final(err)}
+	if t.step.options.Retry.failsAfter(run.AsError(err).Type) == 0 {
+		return run.RefusedResult{Err: Final(err)}
 	}
 	return Final(err)
 }
@@ -154,7 +155,7 @@ func (t *task) checkNesting(result json.RawMessage) error {
 	if len(result) <= 2*maxResultNesting || jsonvalue.Nesting(result) <= maxResultNesting {
 		return nil
 	}
-	return refusedResult{invalid("result of step %s: arrays and objects nest %d levels deep, and the limit is %d; return a flatter value, or a string",
+	return run.RefusedResult{Err: run.Invalid("result of step %s: arrays and objects nest %d levels deep, and the limit is %d; return a flatter value, or a string",
 		t.step.name, jsonvalue.Nesting(result), maxResultNesting)}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
@@ -69,16 +70,16 @@ func TestAStepThatStopsAMissingOrEndedRunIsNotRetried(t *testing.T) {
 // silentLine loses a worker's messages while cut is set, without ending its session.
 type silentLine struct {
 	*workflowstest.Cluster
-	workflows.Session
+	run.Session
 	cut *atomic.Bool
 }
 
-func (l silentLine) Work(ctx context.Context, w workflows.Worker) (_ workflows.Session, err error) {
+func (l silentLine) Work(ctx context.Context, w run.Worker) (_ run.Session, err error) {
 	l.Session, err = l.Cluster.Work(ctx, w)
 	return l, err
 }
 
-func (l silentLine) Send(r workflows.Reply) {
+func (l silentLine) Send(r run.Reply) {
 	if !l.cut.Load() {
 		l.Session.Send(r)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // The names of a step's timeouts, as they appear in the details of an ErrorTimeout.
@@ -16,11 +17,6 @@ const (
 	timeoutScheduleToClose = "schedule_to_close"
 	timeoutHeartbeat       = "heartbeat"
 )
-
-// timeoutError is the cause of a context that has timed out. Its value is the name of the timeout.
-type timeoutError string
-
-func (e timeoutError) Error() string { return "timeout: " + string(e) }
 
 // limited returns the context for the step function, with the step's timeouts. When a timeout expires, the
 // attempt fails even if the function does not return.
@@ -32,7 +28,7 @@ func (t *task) limited() (context.Context, func()) {
 	var releases []func()
 	ctx := t.ctx
 	limit := func(d time.Duration, which string) {
-		limited, cancel := context.WithTimeoutCause(ctx, d-t.age, timeoutError(which))
+		limited, cancel := context.WithTimeoutCause(ctx, d-t.age, run.TimeoutError(which))
 		ctx, releases = limited, append(releases, cancel)
 	}
 	if o.StartToClose > 0 {
@@ -43,7 +39,7 @@ func (t *task) limited() (context.Context, func()) {
 	}
 	if o.Heartbeat > 0 {
 		silent, cancel := context.WithCancelCause(ctx)
-		timer := time.AfterFunc(o.Heartbeat, func() { cancel(timeoutError(timeoutHeartbeat)) })
+		timer := time.AfterFunc(o.Heartbeat, func() { cancel(run.TimeoutError(timeoutHeartbeat)) })
 		t.mu.Lock()
 		t.beat = timer
 		t.mu.Unlock()
@@ -53,7 +49,7 @@ func (t *task) limited() (context.Context, func()) {
 		ctx, releases = silent, append(releases, func() { timer.Stop(); cancel(nil) })
 	}
 	stop := context.AfterFunc(ctx, func() {
-		if cause := context.Cause(ctx); errors.As(cause, new(timeoutError)) {
+		if cause := context.Cause(ctx); errors.As(cause, new(run.TimeoutError)) {
 			t.report(nil, cause)
 			t.abandon(stopTime)
 		}
@@ -80,7 +76,7 @@ type contact struct {
 }
 
 // heard notes that a message has arrived in a session.
-func (c *contact) heard(s Session) {
+func (c *contact) heard(s run.Session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last = time.Now()
@@ -113,5 +109,5 @@ func (t *task) stopIfCutOff(ctx context.Context, limit time.Duration, stop conte
 		}
 	}
 	h.cfg.Logger.Warn("step is told to stop, because its worker does not reach the cluster", "run", t.r.run.ID, "step", t.step.name, "for", limit)
-	stop(timeoutError(timeoutHeartbeat))
+	stop(run.TimeoutError(timeoutHeartbeat))
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Now returns the run's time, which is the cluster's time when the workflow's code was last called. It does
@@ -39,19 +40,19 @@ func (m *machine) setTimer(s *scope, d time.Duration) *op {
 	if o.done {
 		return o
 	}
-	if d > maxTimer && !m.replay.recorded(KindTimerSet, o.seq) {
-		o.resolve(nil, invalid("a timer of %v is longer than 100 years", d))
+	if d > run.MaxTimer && !m.replay.recorded(KindTimerSet, o.seq) {
+		o.resolve(nil, run.Invalid("a timer of %v is longer than 100 years", d))
 		return o
 	}
-	d = min(max(0, d), maxTimer)
-	m.emitOpen(o, KindTimerSet, appendTimer(nil, o.seq, d), SetTimer{o.seq, d})
+	d = min(max(0, d), run.MaxTimer)
+	m.emitOpen(o, KindTimerSet, run.AppendTimer(nil, o.seq, d), run.SetTimer{Seq: o.seq, After: d})
 	return o
 }
 
 // cancelTimer ends a timer that is still open.
 func (m *machine) cancelTimer(o *op) {
 	if !o.done {
-		o.cancel(canceled("by the workflow's code"))
+		o.cancel(run.Cancellation("by the workflow's code"))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -72,9 +73,9 @@ func TestAnAdvanceThatIsRefusedBlocksTheRunAndNotItsStep(t *testing.T) {
 	})
 	inWorld(t, func(w *world) {
 		tooLarge := true
-		w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
+		w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
 			for _, r := range a.Records {
-				if end, ok := r.Do.(workflows.End); ok && end.Next != nil && tooLarge {
+				if end, ok := r.Do.(run.End); ok && end.Next != nil && tooLarge {
 					f.Refuse = event.TooLarge("input, memo and attributes in bytes", 7, 6)
 					f.Refuse.Stream = workflows.HistoryStream(a.Run)
 				}
@@ -121,8 +122,8 @@ func TestARunWhoseAdvanceIsRefusedIsBlockedOnce(t *testing.T) {
 	})
 	inWorld(t, func(w *world) {
 		refuses := true
-		w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
-			if refuses && slices.ContainsFunc(a.Records, func(r workflows.Record) bool { return r.Entry == 2 }) {
+		w.OnAdvance(func(a *run.Advance) (f workflowstest.Fate) {
+			if refuses && slices.ContainsFunc(a.Records, func(r run.Record) bool { return r.Entry == 2 }) {
 				f.Refuse = event.TooLarge("commit in bytes", 7, 6)
 			}
 			return f

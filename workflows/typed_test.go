@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -201,12 +202,12 @@ func TestAStartWhoseWorkflowGetsAHigherVersionMeanwhile(t *testing.T) {
 		higher.Version = 3
 		return errors.Join(cluster.Define(ctx, higher), cluster.Define(ctx, d))
 	}}
-	run, err := sums.Start(t.Context(), c, 1)
+	started, err := sums.Start(t.Context(), c, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var begun workflows.Started
-	if err := json.Unmarshal(cluster.Recorded(run.RunID().Number)[0].Data, &begun); err != nil || begun.Version != 3 {
+	var begun run.Started
+	if err := json.Unmarshal(cluster.Recorded(started.RunID().Number)[0].Data, &begun); err != nil || begun.Version != 3 {
 		t.Errorf("it began with version %d: %v", begun.Version, err)
 	}
 }

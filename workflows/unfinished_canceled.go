@@ -3,7 +3,8 @@ package workflows
 import (
 	"slices"
 
-	"github.com/edri-io/edri/workflows/internal/unfinished"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 )
 
 // If a run is canceled or fails in the middle of a step or request, the code gets no result, and so registers no
@@ -39,7 +40,7 @@ func (m *machine) inheritSteps() {
 // attemptError returns the error to record for an attempt that has ended with err on this worker.
 func (o *op) attemptError(err *Error) *Error {
 	if o.inherited && neverBegan(err) {
-		return canceled("the step was canceled, and an earlier worker may have begun it")
+		return run.Cancellation("the step was canceled, and an earlier worker may have begun it")
 	}
 	return err
 }

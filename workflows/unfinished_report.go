@@ -5,8 +5,9 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // A run can be terminated without a worker. So each commit of the run's progress reports what the run
@@ -114,7 +115,7 @@ func (o *op) readError() {
 // passOn is called when a coroutine returns an error. If that error is the failure of a step or a child,
 // the failure counts as unread again until the workflow's code reads the coroutine's result.
 func (u *unfinishedWork) passOn(coroutine *op, err error) {
-	if f := coroutine.m.co.current.lastRead; f != nil && f.kind != unfinished.BranchFailureUnread && wrapsFailure(err, f.err) {
+	if f := coroutine.m.co.current.lastRead; f != nil && f.kind != unfinished.BranchFailureUnread && run.WrapsFailure(err, f.err) {
 		coroutine.failure = f
 		u.setRead(f, coroutine.lostRace && f.kind == unfinished.StepFailureUnread)
 	}
@@ -166,8 +167,8 @@ func (u *unfinishedWork) boundedName(name string) string {
 }
 
 // reportUnfinished adds to the run's next commit a list of the work that the run leaves undone if it ends now.
-func (r *live) reportUnfinished(a *Advance) {
-	var end *End
+func (r *live) reportUnfinished(a *run.Advance) {
+	var end *run.End
 	if r.m.halted() {
 		end = endOf(a)
 	}
@@ -244,7 +245,7 @@ func (r *live) hasBegun(o *op) bool {
 func (u *unfinishedWork) items() (items []Unfinished) {
 	var all []Unfinished
 	for w, n := range u.counts {
-		all = append(all, Unfinished{w.kind, w.name, uint64(n)})
+		all = append(all, Unfinished{Kind: w.kind, Name: w.name, Count: uint64(n)})
 	}
 	slices.SortFunc(all, func(a, b Unfinished) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
 	for _, item := range all {
@@ -277,9 +278,9 @@ func (m *machine) expects(err *Error) bool {
 func (m *machine) noteStepError(o *op, err error) {
 	switch {
 	case len(m.def.options.ExpectedErrors) == 0:
-	case m.expects(toError(err)):
+	case m.expects(run.ToError(err)):
 		m.unfinished.steps.expected = o.seq
-	case toError(err).Type != ErrorCanceled || o.hasFailedAttempt():
+	case run.ToError(err).Type != ErrorCanceled || o.hasFailedAttempt():
 		m.unfinished.steps.other = m.seq
 	}
 }

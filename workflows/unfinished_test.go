@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -17,7 +18,7 @@ import (
 func (w *world) watchReports() func() string {
 	var mu sync.Mutex
 	var last []string
-	w.OnAdvance(func(a *workflows.Advance) (usual workflowstest.Fate) {
+	w.OnAdvance(func(a *run.Advance) (usual workflowstest.Fate) {
 		mu.Lock()
 		defer mu.Unlock()
 		if a.Run != "m" {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -146,7 +147,7 @@ func TestEachUpdateCountsOnceAcrossRunsAndFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				advances := 0
-				w.OnAdvance(func(*workflows.Advance) workflowstest.Fate {
+				w.OnAdvance(func(*run.Advance) workflowstest.Fate {
 					advances++
 					return workflowstest.Fate{LoseAnswer: advances%5 == 0, LoseBefore: advances%17 == 0, LoseAfter: advances%23 == 0}
 				})

@@ -7,17 +7,18 @@ import (
 
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // encodeWhole encodes v as JSON within the size limit, and checks whether the encoding loses data.
 func (m *machine) encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
-	data, err := encode(what, v)
+	data, err := run.Encode(what, v)
 	if err != nil {
 		return nil, err
 	}
 	if err := lossRules(m.rules()).check(what, v, reader); err != nil {
-		return nil, invalid("%s: %v", what, err)
+		return nil, run.Invalid("%s: %v", what, err)
 	}
 	return data, nil
 }
@@ -31,24 +32,20 @@ func checkOutside(what string, v any, reader lossless.Reader) error {
 // refuseOutside converts a loss, which may be nil, to the error for a caller outside of a run.
 func refuseOutside(what string, err error) error {
 	if err != nil {
-		return lossless.Refused{Err: outside(invalid("%s: %v", what, err))}
+		return lossless.Refused{Err: outside(run.Invalid("%s: %v", what, err))}
 	}
 	return nil
 }
 
-// refusedResult is the error of a step that may have had effects, and whose result cannot be sent. It pauses the run,
-// since the workflow's code would not compensate a step that has failed. The next attempt has the same effect id.
-type refusedResult struct{ error }
-
 // encodeResult encodes a step's result. ctx is the context of the attempt.
 func encodeResult(ctx context.Context, what string, v any, reader lossless.Reader) (json.RawMessage, error) {
 	t := taskOf(ctx)
-	data, err := encode(what, v)
+	data, err := run.Encode(what, v)
 	if err == nil {
 		err = t.checkSent(what, v, reader)
 	}
-	if err != nil && asError(err).Type == ErrorInvalid && (t.gaveEffectID.Load() || hasEffects(&t.effects)) {
-		return nil, refusedResult{err}
+	if err != nil && run.AsError(err).Type == ErrorInvalid && (t.gaveEffectID.Load() || hasEffects(&t.effects)) {
+		return nil, run.RefusedResult{Err: err}
 	}
 	return data, err
 }
@@ -59,7 +56,7 @@ func (t *task) checkSent(what string, v any, reader lossless.Reader) error {
 		return nil
 	}
 	if err := lossRules(t.r.run.Rules).check(what, v, reader); err != nil {
-		return invalid("%s: %v", what, err)
+		return run.Invalid("%s: %v", what, err)
 	}
 	return nil
 }
@@ -68,7 +65,7 @@ func (t *task) checkSent(what string, v any, reader lossless.Reader) error {
 // JSON loses no data; see mustArrive.
 func (m *machine) encodeSent(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
 	m.co.leaveIfAbandoned()
-	data, err := encode(what, v)
+	data, err := run.Encode(what, v)
 	m.co.leaveIfAbandoned()
 	if err == nil {
 		m.mustArrive(what, v, reader)
@@ -98,7 +95,7 @@ func (m *machine) signalMustArrive(s *Signal) {
 		return
 	}
 	if err := lossRules(m.rules()).refusal(s.Input); err != nil {
-		panic(refusal(err).Message)
+		panic(run.Refusal(err).Message)
 	}
 }
 
@@ -152,4 +149,6 @@ func decode(data json.RawMessage, into any) error {
 
 // undecodable returns the error for JSON that does not fit the code's type. The message names JSON types, because
 // the sender does not know the Go types.
-func undecodable(what string, err error) *Error { return invalid("%s", jsonvalue.Explain(what, err)) }
+func undecodable(what string, err error) *Error {
+	return run.Invalid("%s", jsonvalue.Explain(what, err))
+}

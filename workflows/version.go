@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Version lets you change a workflow's code while runs are in progress. It returns the number of the branch
@@ -69,7 +70,7 @@ func (m *machine) mark(change string, lowest, highest int) int {
 		if len(r.expected) == 0 || r.expected[0].kind != KindVersionMarked {
 			return lowest
 		}
-		var was VersionRecord
+		var was run.VersionRecord
 		if decode(r.expected[0].data, &was) != nil || was.Change != change {
 			return lowest
 		}
@@ -77,7 +78,7 @@ func (m *machine) mark(change string, lowest, highest int) int {
 		r.expected = r.expected[1:]
 		return was.Version
 	}
-	m.emit(KindVersionMarked, mustMarshal(VersionRecord{change, highest}), nil)
+	m.emit(KindVersionMarked, run.MustMarshal(run.VersionRecord{Change: change, Version: highest}), nil)
 	return highest
 }
 
@@ -86,13 +87,13 @@ func (m *machine) mark(change string, lowest, highest int) int {
 func Upsert(ctx Context, attributes map[string]any) {
 	m := ctx.s.m
 	m.enterChanging()
-	data, err := encode("attributes", attributes)
+	data, err := run.Encode("attributes", attributes)
 	m.co.leaveIfAbandoned()
 	if err == nil && !m.replay.expects() { // skip the check in a replay: older runs may have invalid strings
-		err = CheckAttributes(attributes)
+		err = run.CheckAttributes(attributes)
 	}
 	if err != nil {
 		panic(err) // searches would miss the run, and callers would ignore a returned error
 	}
-	m.emit(KindAttributesSet, data, SetAttributes{attributes})
+	m.emit(KindAttributesSet, data, run.SetAttributes{Attributes: attributes})
 }

@@ -31,7 +31,7 @@ import (
 // mixed are the packages that also have code which apply does not run. There the rules hold for
 // the functions that apply's packages reach.
 var mixed = []string{
-	"store", "log", "managers", "workflows", "internal/base/oslimit", "internal/base/poison", "internal/base/secrets",
+	"store", "log", "internal/format/run", "internal/base/oslimit", "internal/base/poison", "internal/base/secrets",
 	"internal/forward", "internal/frames", "internal/format/spans", "internal/base/lossless", "internal/base/warnings", "internal/base/defaults",
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -95,7 +96,7 @@ type told struct {
 	Failures  []event.Revision      `json:"failures"`
 	Retry     bool                  `json:"retry"`
 	Kept      bool                  `json:"kept"`
-	Data      workflows.SignalCount `json:"data"`
+	Data      run.SignalCount       `json:"data"`
 }
 
 // Failed reports whether the item, or its last attempt, has failed.

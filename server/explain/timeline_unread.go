@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -13,11 +14,11 @@ const stateUnread = "unread"
 
 // unread shows the signals that the code of an ended run has not read. It reports whether the event is about them.
 func (t *Timeline) unread(kind string, d *told, at time.Time) bool {
-	if kind != workflows.KindUnhandled || d.Kind != workflows.UnhandledUnread && d.Kind != workflows.UnhandledPassed {
+	if kind != workflows.KindUnhandled || d.Kind != run.UnhandledUnread && d.Kind != run.UnhandledPassed {
 		return false
 	}
 	state := stateUnread
-	if d.Kind == workflows.UnhandledPassed {
+	if d.Kind == run.UnhandledPassed {
 		state = "passed to the next run"
 	}
 	t.markSignals(d.Data.Name, uint64(d.Data.Count), state, at)

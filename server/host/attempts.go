@@ -112,8 +112,8 @@ func (c *conn) releaseLocked(number uint64) {
 	}
 }
 
-// run has the attempts of a held run.
-type run struct {
+// heldRun has the attempts of a held run.
+type heldRun struct {
 	c        *conn
 	number   uint64
 	id       string
@@ -140,24 +140,24 @@ type call struct {
 func (c *conn) Hold(number uint64, id, workflow string, version uint32) foreign.Run {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	r := &run{c: c, number: number, id: id, workflow: workflows.Workflow{Type: workflow, Version: version}, claims: c.held[number]}
+	r := &heldRun{c: c, number: number, id: id, workflow: workflows.Workflow{Type: workflow, Version: version}, claims: c.held[number]}
 	delete(c.held, number)
 	c.unclaimed += len(r.claims)
 	return r
 }
 
 // Fits implements foreign.Run. Runs that were assigned together may take the budget far beyond its half.
-func (r *run) Fits() bool {
+func (r *heldRun) Fits() bool {
 	r.c.mu.Lock()
 	defer r.c.mu.Unlock()
 	return len(r.claims) > 0 || r.c.budget.kept.Load() <= r.c.host.limit()*5/8
 }
 
 // Starts implements foreign.Run.
-func (r *run) Starts() *foreign.Starts { return &r.c.host.starts }
+func (r *heldRun) Starts() *foreign.Starts { return &r.c.host.starts }
 
 // Claim implements foreign.Run.
-func (r *run) Claim(a *foreign.Attempt) (age time.Duration, ok bool) {
+func (r *heldRun) Claim(a *foreign.Attempt) (age time.Duration, ok bool) {
 	r.c.mu.Lock()
 	defer r.c.mu.Unlock()
 	best := -1
@@ -180,7 +180,7 @@ func (r *run) Claim(a *foreign.Attempt) (age time.Duration, ok bool) {
 	return cl.age, true
 }
 
-func (r *run) keepLocked(a *foreign.Attempt, key string) *call {
+func (r *heldRun) keepLocked(a *foreign.Attempt, key string) *call {
 	if r.kept == nil {
 		r.kept = map[*foreign.Attempt]*call{}
 	}
@@ -192,7 +192,7 @@ func (r *run) keepLocked(a *foreign.Attempt, key string) *call {
 }
 
 // ForgetUnclaimed implements foreign.Run.
-func (r *run) ForgetUnclaimed() {
+func (r *heldRun) ForgetUnclaimed() {
 	r.c.mu.Lock()
 	defer r.c.mu.Unlock()
 	for _, cl := range r.claims {
@@ -227,7 +227,7 @@ type stepMessage struct {
 }
 
 // Attempt implements foreign.Run.
-func (r *run) Attempt(ctx context.Context, a *foreign.Attempt) (*foreign.Result, error) {
+func (r *heldRun) Attempt(ctx context.Context, a *foreign.Attempt) (*foreign.Result, error) {
 	c := r.c
 	c.out.awaitRoom()
 	id, k := r.begin(ctx, a)
@@ -257,7 +257,7 @@ func (r *run) Attempt(ctx context.Context, a *foreign.Attempt) (*foreign.Result,
 }
 
 // begin sends the message step. It returns no call if the attempt is over already.
-func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call) {
+func (r *heldRun) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call) {
 	c := r.c
 	c.mu.Lock()
 	defer c.mu.Unlock() // so that no forget overtakes the message
@@ -326,13 +326,13 @@ func (c *conn) refuseBeat(id uint64, errorType, why string) {
 }
 
 // Forget implements foreign.Run.
-func (r *run) Forget(a *foreign.Attempt) {
+func (r *heldRun) Forget(a *foreign.Attempt) {
 	r.c.mu.Lock()
 	defer r.c.mu.Unlock()
 	r.forgetLocked(a)
 }
 
-func (r *run) forgetLocked(a *foreign.Attempt) {
+func (r *heldRun) forgetLocked(a *foreign.Attempt) {
 	a.Forgotten = true
 	if k := r.kept[a]; k != nil {
 		delete(r.kept, a)
@@ -345,7 +345,7 @@ func (r *run) forgetLocked(a *foreign.Attempt) {
 }
 
 // Close implements foreign.Run.
-func (r *run) Close() {
+func (r *heldRun) Close() {
 	r.ForgetUnclaimed()
 	r.c.mu.Lock()
 	defer r.c.mu.Unlock()

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
@@ -13,7 +13,7 @@ import (
 func TestAStepWithACheckSurvivesALostAnswer(t *testing.T) {
 	inMemory(t, func(t *testing.T, h *harness) {
 		var checked []event.Expected
-		h.OnAdvance(func(a *workflows.Advance) (fate workflowstest.Fate) {
+		h.OnAdvance(func(a *run.Advance) (fate workflowstest.Fate) {
 			for _, check := range a.Effects.Checks {
 				checked = append(checked, check.Expected)
 				fate.LoseAnswer = len(checked) == 1

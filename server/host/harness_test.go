@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/host"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
@@ -31,7 +32,7 @@ func inMemory(t *testing.T, test func(t *testing.T, h *harness)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		h := &harness{Cluster: workflowstest.NewCluster(), t: t, host: host.New(slog.New(slog.NewTextHandler(t.Output(), nil)))}
-		h.OnAdvance(func(a *workflows.Advance) (fate workflowstest.Fate) {
+		h.OnAdvance(func(a *run.Advance) (fate workflowstest.Fate) {
 			if h.mu.Lock(); a.Block != nil {
 				h.blocks = append(h.blocks, a.Block.Reason+" "+string(a.Block.Details))
 			}

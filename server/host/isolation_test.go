@@ -11,7 +11,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
@@ -47,12 +47,12 @@ func TestAHugeTurnPausesOnlyItsRun(t *testing.T) {
 type cuttable struct {
 	*workflowstest.Cluster
 	leaderless, refuses atomic.Bool
-	session             atomic.Pointer[workflows.Session]
+	session             atomic.Pointer[run.Session]
 }
 
 func (c *cuttable) HasLeader() bool { return !c.leaderless.Load() }
 
-func (c *cuttable) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+func (c *cuttable) Work(ctx context.Context, w run.Worker) (run.Session, error) {
 	if c.refuses.Load() {
 		return nil, event.Errorf(event.CodeUnavailable, "no route")
 	}

@@ -19,7 +19,7 @@ type Alarms interface {
 }
 
 // SucceededLate implements foreign.Run.
-func (r *run) SucceededLate(a *foreign.Attempt) {
+func (r *heldRun) SucceededLate(a *foreign.Attempt) {
 	h, workflow := r.c.host, r.workflow.Type
 	h.logger.Error("an abandoned step has succeeded; undo its work if the run has not", "run", r.id, "workflow", workflow, "step", a.Name, "effect_id", a.EffectID)
 	h.mu.Lock()

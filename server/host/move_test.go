@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -83,18 +84,18 @@ type slowCommits struct {
 	release chan struct{}
 }
 
-func (c slowCommits) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+func (c slowCommits) Work(ctx context.Context, w run.Worker) (run.Session, error) {
 	s, err := c.Cluster.Work(ctx, w)
 	return slowSession{s, c}, err
 }
 
 type slowSession struct {
-	workflows.Session
+	run.Session
 	cluster slowCommits
 }
 
-func (s slowSession) Send(r workflows.Reply) {
-	isSlow := func(record workflows.Record) bool { return record.Kind == s.cluster.kind }
+func (s slowSession) Send(r run.Reply) {
+	isSlow := func(record run.Record) bool { return record.Kind == s.cluster.kind }
 	if r.Advance != nil && slices.ContainsFunc(r.Advance.Records, isSlow) {
 		<-s.cluster.release
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
@@ -29,16 +29,16 @@ func TestAHostRefusesAWorkerThatWouldBeginRunsWithOlderRules(t *testing.T) {
 // withRules is a cluster whose runs have begun with some replay rules.
 type withRules struct {
 	*workflowstest.Cluster
-	workflows.Session
+	run.Session
 	rules uint32
 }
 
-func (c withRules) Work(ctx context.Context, w workflows.Worker) (_ workflows.Session, err error) {
+func (c withRules) Work(ctx context.Context, w run.Worker) (_ run.Session, err error) {
 	c.Session, err = c.Cluster.Work(ctx, w)
 	return c, err
 }
 
-func (c withRules) Receive() ([]workflows.Message, error) {
+func (c withRules) Receive() ([]run.Message, error) {
 	messages, err := c.Session.Receive()
 	for _, m := range messages {
 		if m.Assign != nil {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -28,7 +29,7 @@ type body struct {
 	Events  int
 	Replay  bool
 	Marks   map[string]int
-	Signals []workflows.SignalReceived
+	Signals []run.SignalReceived
 	News    []item
 	Start   *struct {
 		Workflow, ID, Seed, Position, Parent, Defaults string
@@ -48,8 +49,8 @@ type item struct {
 	Seq    uint64
 	Value  json.RawMessage
 	Error  *workflows.Error
-	Update *workflows.UpdateReceived
-	Cancel *workflows.Note
+	Update *run.UpdateReceived
+	Cancel *run.Note
 }
 
 // script says how an sdk behaves. Messages that it has no function for go to the test.
@@ -226,8 +227,8 @@ type flow struct {
 	trace  bool
 	seq    uint64
 	done   map[uint64]item
-	mail   []workflows.SignalReceived
-	cancel *workflows.Note
+	mail   []run.SignalReceived
+	cancel *run.Note
 	state  string // JSON, the answer of each query
 	do     []json.RawMessage
 	awaits []string
@@ -322,7 +323,7 @@ func (f *flow) get(seq uint64) string {
 }
 
 func (f *flow) receive(name string) string {
-	is := func(s workflows.SignalReceived) bool { return s.Name == name }
+	is := func(s run.SignalReceived) bool { return s.Name == name }
 	f.command(`"op":"peek"`)
 	f.awaits = []string{name}
 	f.until(func() bool { return slices.ContainsFunc(f.mail, is) })

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
 )
@@ -34,7 +35,7 @@ type hostedCluster struct {
 func (h hostedCluster) Epoch(context.Context) (event.Epoch, error) { return h.c.epoch, nil }
 
 // Work implements workflows.Cluster.
-func (h hostedCluster) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+func (h hostedCluster) Work(ctx context.Context, w run.Worker) (run.Session, error) {
 	c := h.c
 	if err := c.life.Err(); err != nil {
 		return nil, err
@@ -47,7 +48,7 @@ func (h hostedCluster) Work(ctx context.Context, w workflows.Worker) (workflows.
 	c.mu.Lock()
 	for number, claims := range c.held {
 		if slices.Contains(w.Workflows, claims[0].workflow) {
-			w.Held = append(w.Held, workflows.Held{Number: number, Advance: foreign.Attach})
+			w.Held = append(w.Held, run.Held{Number: number, Advance: foreign.Attach})
 		}
 	}
 	c.mu.Unlock()
@@ -74,7 +75,7 @@ func (c *conn) endFor(err error) error {
 
 // budgetedSession is a session of a connection's runner. It passes the runner's credits on as the budget allows.
 type budgetedSession struct {
-	workflows.Session
+	run.Session
 	c      *conn
 	unlink func() bool
 	closed sync.Once
@@ -92,7 +93,7 @@ type inbox struct {
 }
 
 // Receive implements workflows.Session.
-func (s *budgetedSession) Receive() ([]workflows.Message, error) {
+func (s *budgetedSession) Receive() ([]run.Message, error) {
 	messages, err := s.Session.Receive()
 	if err != nil {
 		return nil, s.c.endFor(err)
@@ -104,7 +105,7 @@ func (s *budgetedSession) Receive() ([]workflows.Message, error) {
 }
 
 // received notes the leader's messages, and returns how many of them assign a run.
-func (c *conn) received(messages []workflows.Message) (assigned int) {
+func (c *conn) received(messages []run.Message) (assigned int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, m := range messages {
@@ -130,7 +131,7 @@ func (c *conn) received(messages []workflows.Message) (assigned int) {
 	return assigned
 }
 
-func (c *conn) countEntries(in *inbox, entries []workflows.Entry) {
+func (c *conn) countEntries(in *inbox, entries []run.Entry) {
 	for i := 0; in != nil && i < len(entries); i++ {
 		c.count(in, len(entries[i].Data))
 	}
@@ -143,7 +144,7 @@ func (c *conn) count(in *inbox, bytes int) {
 }
 
 // Send implements workflows.Session.
-func (s *budgetedSession) Send(r workflows.Reply) {
+func (s *budgetedSession) Send(r run.Reply) {
 	c := s.c
 	switch {
 	case c.life.Err() != nil:
@@ -162,7 +163,7 @@ func (s *budgetedSession) Send(r workflows.Reply) {
 }
 
 // consumed takes the inputs of an advance off the budget.
-func (c *conn) consumed(a *workflows.Advance) {
+func (c *conn) consumed(a *run.Advance) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	in := c.inboxes[a.Number]
@@ -186,7 +187,7 @@ func (s *budgetedSession) credit(added, used int) {
 	n := s.grantLocked()
 	s.mu.Unlock()
 	if n > 0 && s.c.life.Err() == nil {
-		s.Session.Send(workflows.Reply{Credits: n})
+		s.Session.Send(run.Reply{Credits: n})
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -172,7 +173,7 @@ func TestQueriesUpdatesAndResultsFromOutsideAskTheCode(t *testing.T) {
 		contains(t, said(h.Query(ctx, "r", "q", "bad")), "bad: query q")
 		equal(t, said(h.Update(ctx, "r", "u", 5)), "5 <nil>")
 		contains(t, said(h.Update(ctx, "r", "u", "bad")), "bad: update u")
-		contains(t, said(h.Query(ctx, "r", workflows.QueryOpenSteps, map[string]string{"name": "s", "result": "bad"})), `"refusal":"result s"`)
+		contains(t, said(h.Query(ctx, "r", run.QueryOpenSteps, map[string]string{"name": "s", "result": "bad"})), `"refusal":"result s"`)
 		h.must(h.CompleteStep(ctx, "r", "s", 1, "by hand"))
 		equal(t, s.next("cancel").Reason, "gone")
 		equal(t, s.next("forget").Key, step.Key)
@@ -223,7 +224,7 @@ func TestACanceledStepMaySucceedAndIsCompensated(t *testing.T) {
 		contains(t, h.kinds("r"), "timer.canceled")
 		var marked []string
 		for _, e := range h.Stream(workflows.HistoryStream("r")) {
-			if r := (workflows.StepRecord{}); json.Unmarshal(e.Data, &r) == nil && r.Compensation {
+			if r := (run.StepRecord{}); json.Unmarshal(e.Data, &r) == nil && r.Compensation {
 				marked = append(marked, r.Name)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -45,7 +45,7 @@ func (c *Clock) Finish(ctx context.Context, id string) error {
 		if event.CodeOf(err) == event.CodeNotFound && c.leading.Load().machines.Workflows.Remembers(id) {
 			return true, 0, nil
 		}
-		if err != nil || r.Status != workflows.Running {
+		if err != nil || r.Status != run.Running {
 			return true, 0, err
 		}
 		if err := checkUnpaused(v, r); err != nil {

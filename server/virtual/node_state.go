@@ -12,9 +12,9 @@ import (
 	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -135,13 +135,13 @@ func checkUnpaused(v *core.View, r engine.Run) error {
 // pauseOf returns the reason and the details of a run's last pause; note if its history has none.
 func pauseOf(v *core.View, r engine.Run, note string) string {
 	records := v.Journal().Read(log.Query{
-		Stream: workflows.HistoryStream(r.ID), Types: []string{workflows.HistoryPrefix + workflows.KindPaused}, Reverse: true,
+		Stream: run.HistoryStream(r.ID), Types: []string{run.HistoryPrefix + run.KindPaused}, Reverse: true,
 	})
 	defer records.Close()
 	if !records.Next() {
 		return note
 	}
-	var n workflows.Note
+	var n run.Note
 	if e, err := event.DecodeEvent(records.Record().Event); err != nil || json.Unmarshal(e.Data, &n) != nil {
 		return note
 	}

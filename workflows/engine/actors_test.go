@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 func (p *plant) mustAs(principal string, op *edriv1.Op) {
@@ -37,7 +37,7 @@ func (p *plant) actors() string {
 		if err != nil {
 			p.Fatalf("get: %v", err)
 		}
-		list = append(list, strings.TrimPrefix(e.Type, workflows.HistoryPrefix)+":"+record.Actor)
+		list = append(list, strings.TrimPrefix(e.Type, run.HistoryPrefix)+":"+record.Actor)
 	}
 	return strings.Join(list, " ")
 }
@@ -98,7 +98,7 @@ func TestChildrenNameWhoCanceledTheirParent(t *testing.T) {
 	p.stepAsWorker(childRecord(1, &edriv1.StartRun{Id: "by-code", Type: "order"}, closeAbandoned),
 		childRecord(2, &edriv1.StartRun{Id: "by-end", Type: "order"}, closeCanceled))
 	p.mustAs("bob", cancelRunOp("o-1", ""))
-	cancel := ownRecord(workflows.KindChildCanceled, `{"seq":1}`)
+	cancel := ownRecord(run.KindChildCanceled, `{"seq":1}`)
 	cancel.Do = &edriv1.RunRecord_CancelChild{CancelChild: &edriv1.CancelChildRun{Seq: 1}}
 	p.stepAsWorker(entryRecord(1), cancel, completeRecord("1"))
 	p.ring()

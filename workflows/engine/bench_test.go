@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // A node's work for a run of three steps, without the commit of its first id: four commits, in entries of 64.
@@ -63,7 +63,7 @@ func BenchmarkRunOfThreeSteps(b *testing.B) {
 		for step := uint64(1); step <= 3; step++ {
 			ops = ops[:0]
 			for i := range together {
-				records := []*edriv1.RunRecord{ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"add","attempt":1,"started":"2026-01-01T00:00:00Z","result":1}`)}
+				records := []*edriv1.RunRecord{ownRecord(run.KindStepCompleted, `{"seq":1,"name":"add","attempt":1,"started":"2026-01-01T00:00:00Z","result":1}`)}
 				if step == 3 {
 					records = append(records, completeRecord("4"))
 				}

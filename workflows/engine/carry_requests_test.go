@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 func TestASeenCancelAndAPauseReachTheNextRun(t *testing.T) {
@@ -29,7 +29,7 @@ func TestASeenCancelAndAPauseReachTheNextRun(t *testing.T) {
 	p.Must(pauseRun("o-1", false, ""))
 	equal(t, "history", p.history("o-1", p.run("o-1").Number), "started paused resumed")
 	p.mustStep("o-1", entryRecord(1), continueRecord(&edriv1.StartRun{}))
-	equal(t, "after the cancel was ignored again", p.run("o-1").Status, workflows.Canceled)
+	equal(t, "after the cancel was ignored again", p.run("o-1").Status, run.Canceled)
 }
 
 func TestATerminatedRunDoesNotContinue(t *testing.T) {
@@ -38,5 +38,5 @@ func TestATerminatedRunDoesNotContinue(t *testing.T) {
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	p.Must(terminateRun("o-1", ""))
 	p.step("o-1", continueRecord(&edriv1.StartRun{}))
-	equal(t, "status", p.run("o-1").Status, workflows.Terminated)
+	equal(t, "status", p.run("o-1").Status, run.Terminated)
 }

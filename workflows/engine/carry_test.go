@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -146,7 +146,7 @@ func TestCarryIsChecked(t *testing.T) {
 	p.mustStep("o-1", both)
 	equal(t, "inbox", p.inbox("o-1"), `1 signal.received {"name":"a"} | 2 signal.received {"name":"b"}`)
 	_, data := p.lastOf("o-1")
-	var begun workflows.Started
+	var begun run.Started
 	if err := json.Unmarshal(data, &begun); err != nil || len(begun.Signals) != 1 || begun.Signals[0].Name != "x" {
 		t.Errorf("begun with %d signals, %v", len(begun.Signals), err)
 	}
@@ -230,7 +230,7 @@ func TestManyEntriesGoToTheWorkerInParts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var entries []workflows.Entry
+		var entries []run.Entry
 		for _, m := range messages {
 			if m.Assign != nil {
 				entries = append(entries, m.Assign.Entries...)

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -61,12 +61,12 @@ func TestChildIsCanceled(t *testing.T) {
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "p", Type: "order"})
 	p.mustStep("p", childRecord(1, &edriv1.StartRun{Id: "c", Type: "order"}, 0))
-	cancel := ownRecord(workflows.KindChildCanceled, `{"seq":1}`)
+	cancel := ownRecord(run.KindChildCanceled, `{"seq":1}`)
 	cancel.Do = &edriv1.RunRecord_CancelChild{CancelChild: &edriv1.CancelChildRun{Seq: 1, Reason: "late"}}
 	p.mustStep("p", cancel)
 	p.mustStep("p", cancel)
 	equal(t, "inbox of the child", p.inbox("c"), `1 cancel.requested {"reason":"late"}`)
-	end := ownRecord(workflows.KindCanceled, `{}`)
+	end := ownRecord(run.KindCanceled, `{}`)
 	end.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_CANCELED, Error: `{"message":"late"}`}}
 	p.mustStep("c", entryRecord(1), end)
 	equal(t, "inbox of the parent", p.inbox("p"), `1 child.failed {"seq":1,"status":"canceled","error":{"message":"late"}}`)
@@ -82,7 +82,7 @@ func TestParentKeepsChildrenThatGoOn(t *testing.T) {
 	first := p.run("c").Number
 	p.mustStep("c", continueRecord(&edriv1.StartRun{Input: "2"}))
 	p.check1(t)
-	p.mustStep("c", ownRecord(workflows.KindStepCompleted, "1"))
+	p.mustStep("c", ownRecord(run.KindStepCompleted, "1"))
 	p.Must(resetRun("c", 0, uint64(p.run("c").History[0].From)))
 	p.check1(t)
 	equal(t, "inbox while it goes on", p.inbox("p"), "")
@@ -105,7 +105,7 @@ func TestASuccessorTakesTheIDOfAChildThatIsAboutToBeTerminated(t *testing.T) {
 	p.mustStep("p", childRecord(1, &edriv1.StartRun{Id: "c", Type: "order"}, closeTerminated))
 	p.ring()
 	equal(t, "inbox of the successor", p.inbox("p"), "")
-	equal(t, "status of the new child", p.run("c").Status, workflows.Running)
+	equal(t, "status of the new child", p.run("c").Status, run.Running)
 	equal(t, "is the old child", p.run("c").Number == old, false)
 	p.check1(t)
 }
@@ -136,8 +136,8 @@ func TestChildrenAreClosedAsTheirParentSaid(t *testing.T) {
 			p.mustStep("c1", continueRecord(&edriv1.StartRun{}))
 			p.check1(t)
 			p.ring()
-			equal(t, "c1", p.run("c1").Status, workflows.Terminated)
-			equal(t, "grandchild", p.run("grandchild").Status, workflows.Terminated)
+			equal(t, "c1", p.run("c1").Status, run.Terminated)
+			equal(t, "grandchild", p.run("grandchild").Status, run.Terminated)
 			equal(t, "c2", p.inbox("c2"), `1 cancel.requested {"reason":"the parent has ended"}`)
 			equal(t, "c3", p.inbox("c3"), "")
 			p.mustStep("c3", completeRecord("1"))
@@ -187,7 +187,7 @@ func TestManyChildrenAreClosedOverSeveralEntries(t *testing.T) {
 		left = append(left, p.count(rows.KindChild))
 	}
 	equal(t, "children after each entry", fmt.Sprint(left), "[1998 1498 498 0 0]")
-	equal(t, "the last", p.run("c2000").Status, workflows.Terminated)
+	equal(t, "the last", p.run("c2000").Status, run.Terminated)
 }
 
 func TestRequests(t *testing.T) {
@@ -201,7 +201,7 @@ func TestRequests(t *testing.T) {
 	first, third, fourth := p.request(number, 1), p.request(number, 3), p.request(number, 4)
 	p.Must(respondOp(first, cloudEvent("a1", "answer", event.KindResponse, `{"a":"<b>"}`)))
 	equal(t, "in the same commit", p.inbox("o-1"), fmt.Sprintf(`1 request.completed {"seq":1,"position":%d,"response":{"specversion":"1.0","id":"a1","source":"tests","type":"answer","datacontenttype":"application/json","edrikind":"response","data":{"a":"<b>"}}}`, first+7))
-	drop := ownRecord(workflows.KindRequestDropped, `{"seq":3}`)
+	drop := ownRecord(run.KindRequestDropped, `{"seq":3}`)
 	drop.Do = &edriv1.RunRecord_DropRequest{DropRequest: 3}
 	p.mustStep("o-1", entryRecord(1), drop)
 	p.mustStep("o-1", drop)

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 )
 
@@ -44,7 +44,7 @@ func TestAPersonsResultIsAnEntry(t *testing.T) {
 		t.Errorf("inbox %s", got)
 	}
 	p.Must(terminateRun("o-1", "why"))
-	if kind, data := p.lastOf("o-1"); kind != workflows.KindUnhandled || !strings.HasPrefix(string(data), `{"kind":"step.resolved","data":{"seq":1`) {
+	if kind, data := p.lastOf("o-1"); kind != run.KindUnhandled || !strings.HasPrefix(string(data), `{"kind":"step.resolved","data":{"seq":1`) {
 		t.Errorf("the last event is %s %s", kind, data)
 	}
 	equal(t, "the run has ended", p.Code(given("o-1", 1)), "run_ended")
@@ -63,11 +63,11 @@ func TestAnAdvanceWithALateResultIsRefused(t *testing.T) {
 		record *edriv1.RunRecord
 		want   string
 	}{
-		"strict":                {true, 1, ownRecord(workflows.KindStepCompleted, `{"seq":2,"name":"ship"}`), "check_failed"},
-		"its result":            {false, 1, ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`), "overloaded"},
-		"its failure":           {false, 1, ownRecord(workflows.KindStepFailed, `{"seq":1,"name":"charge"}`), "overloaded"},
-		"its result, by name":   {false, 0, ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`), "overloaded"},
-		"another step's result": {false, 1, ownRecord(workflows.KindStepCompleted, `{"seq":2,"name":"charge"}`), ""},
+		"strict":                {true, 1, ownRecord(run.KindStepCompleted, `{"seq":2,"name":"ship"}`), "check_failed"},
+		"its result":            {false, 1, ownRecord(run.KindStepCompleted, `{"seq":1,"name":"charge"}`), "overloaded"},
+		"its failure":           {false, 1, ownRecord(run.KindStepFailed, `{"seq":1,"name":"charge"}`), "overloaded"},
+		"its result, by name":   {false, 0, ownRecord(run.KindStepCompleted, `{"seq":1,"name":"charge"}`), "overloaded"},
+		"another step's result": {false, 1, ownRecord(run.KindStepCompleted, `{"seq":2,"name":"charge"}`), ""},
 	} {
 		id := strings.ReplaceAll(name, " ", "-")
 		p.begin(&edriv1.StartRun{Id: id, Type: "order"})

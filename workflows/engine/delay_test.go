@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // A run that waits for its delay has done nothing: canceled, it ends without a worker, and its
@@ -32,7 +32,7 @@ func TestDelayedRunIsCanceledAtOnce(t *testing.T) {
 		waiting <- o
 	}()
 	p.Must(cancelRunOp("o-1", "enough"))
-	equal(t, "who waits hears of", (<-waiting).Status, workflows.Canceled)
+	equal(t, "who waits hears of", (<-waiting).Status, run.Canceled)
 	equal(t, "history", p.history("o-1", number), "started paused canceled unhandled unhandled")
 	equal(t, "failure", string(p.detailsOf(number).Failure), `{"type":"edri.canceled","message":"enough"}`)
 	equal(t, "its end", string(p.events("run/o-1")[2].Data), `{"error":{"type":"edri.canceled","message":"enough"}}`)
@@ -40,7 +40,7 @@ func TestDelayedRunIsCanceledAtOnce(t *testing.T) {
 	again := p.begin(delayed)
 	*now += 2 * int64(time.Hour)
 	p.ring() // the timers of the first are gone
-	equal(t, "the next of the id", p.runOf("o-1", again).Status, workflows.Running)
+	equal(t, "the next of the id", p.runOf("o-1", again).Status, run.Running)
 	// A run that has begun may have something to clean up, whether a worker has it or not.
 	p.Must(cancelRunOp("o-1", ""))
 	equal(t, "once it has begun", p.inbox("o-1"), `1 cancel.requested {}`)
@@ -51,18 +51,18 @@ func TestDelayedRunIsCanceledAtOnce(t *testing.T) {
 func TestDelayedChildIsCanceledAtOnce(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	cancel := ownRecord(workflows.KindChildCanceled, `{"seq":1}`)
+	cancel := ownRecord(run.KindChildCanceled, `{"seq":1}`)
 	cancel.Do = &edriv1.RunRecord_CancelChild{CancelChild: &edriv1.CancelChildRun{Seq: 1, Reason: "enough"}}
 	for name, c := range map[string]struct {
 		level   uint32
 		records []*edriv1.RunRecord
 		inbox   string
-		child   workflows.Status
+		child   run.Status
 	}{
-		"as before":                {1, []*edriv1.RunRecord{cancel}, "", workflows.Running},
-		"by its parent":            {2, []*edriv1.RunRecord{cancel}, `1 child.failed {"seq":1,"status":"canceled","error":{"type":"edri.canceled","message":"enough"}}`, workflows.Canceled},
-		"by a parent that ends":    {2, []*edriv1.RunRecord{cancel, completeRecord("1")}, "", workflows.Canceled},
-		"by the end of its parent": {2, []*edriv1.RunRecord{completeRecord("1")}, "", workflows.Canceled},
+		"as before":                {1, []*edriv1.RunRecord{cancel}, "", run.Running},
+		"by its parent":            {2, []*edriv1.RunRecord{cancel}, `1 child.failed {"seq":1,"status":"canceled","error":{"type":"edri.canceled","message":"enough"}}`, run.Canceled},
+		"by a parent that ends":    {2, []*edriv1.RunRecord{cancel, completeRecord("1")}, "", run.Canceled},
+		"by the end of its parent": {2, []*edriv1.RunRecord{completeRecord("1")}, "", run.Canceled},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -118,7 +118,7 @@ func TestDelayedContinuationOfACanceledRun(t *testing.T) {
 	next.GetEnd().Insist = true
 	p.mustStep("o-1", next)
 	last := p.run("o-1")
-	equal(t, "status", last.Status, workflows.Canceled)
+	equal(t, "status", last.Status, run.Canceled)
 	equal(t, "history", p.history("o-1", last.Number), "started canceled")
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -35,7 +35,7 @@ func TestContinueAsNew(t *testing.T) {
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{Input: `"next"`}, &edriv1.RunSignal{Name: "read", Input: "1"}))
 	second := p.run("o-1")
 	equal(t, "history of the first", p.history("o-1", first), "started signal.received timer.set attributes.set continued")
-	equal(t, "status of the first", p.runOf("o-1", first).Status, workflows.Continued)
+	equal(t, "status of the first", p.runOf("o-1", first).Status, run.Continued)
 	equal(t, "next", p.runOf("o-1", first).Next, second.Number)
 	equal(t, "first", second.First, first)
 	equal(t, "version", second.Version, 1)
@@ -65,7 +65,7 @@ func TestContinueAsNew(t *testing.T) {
 	equal(t, "a version that is not", p.step("o-1", continueRecord(&edriv1.StartRun{Version: 3})).GetError().GetCode(), "invalid")
 	*now += int64(time.Minute)
 	p.ring()
-	equal(t, "at its timeout", p.run("o-1").Status, workflows.TimedOut)
+	equal(t, "at its timeout", p.run("o-1").Status, run.TimedOut)
 }
 
 func TestTimeoutGoesOnWithTheRun(t *testing.T) {
@@ -76,10 +76,10 @@ func TestTimeoutGoesOnWithTheRun(t *testing.T) {
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
 	*now += int64(time.Hour) - 1
 	p.ring()
-	equal(t, "before", p.run("o-1").Status, workflows.Running)
+	equal(t, "before", p.run("o-1").Status, run.Running)
 	*now++
 	p.ring()
-	equal(t, "at the timeout", p.run("o-1").Status, workflows.TimedOut)
+	equal(t, "at the timeout", p.run("o-1").Status, run.TimedOut)
 }
 
 // More signals than one event can have go on by the inbox, in their order.
@@ -94,7 +94,7 @@ func TestContinueAsAnUnknownVersion(t *testing.T) {
 		Id: "o-1", Number: r.Number, Advance: 1, Nonce: 1, Records: []*edriv1.RunRecord{continueRecord(&edriv1.StartRun{Version: 77})},
 	})
 	equal(t, "refusal", p.Code(advance), "invalid")
-	equal(t, "status", p.run("o-1").Status, workflows.Running)
+	equal(t, "status", p.run("o-1").Status, run.Running)
 	p.define("order", 77)
 	p.Must(advance)
 	equal(t, "version", p.run("o-1").Version, 77)
@@ -133,7 +133,7 @@ func TestResetTakesOverTheBeginningOfAHistory(t *testing.T) {
 	t.Parallel()
 	p, now := setup(t)
 	first := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Memo: `"m"`, Attributes: `{"total":1}`, Timeout: int64(time.Hour)})
-	p.mustStep("o-1", ownRecord(workflows.KindStepCompleted, "1"), timerRecord(2, time.Minute), ownRecord(workflows.KindStepCompleted, "2"))
+	p.mustStep("o-1", ownRecord(run.KindStepCompleted, "1"), timerRecord(2, time.Minute), ownRecord(run.KindStepCompleted, "2"))
 	p.Must(signalRun("o-1", "s", "1"))
 	for _, revision := range []uint64{5, 99} {
 		equal(t, "beyond its end", p.Code(resetRun("o-1", 0, revision)), "invalid")
@@ -155,7 +155,7 @@ func TestResetTakesOverTheBeginningOfAHistory(t *testing.T) {
 	p.check1(t)
 
 	// A chain: of the second, at its own part and at that of the first; of one that has ended.
-	p.mustStep("o-1", entryRecord(1), ownRecord(workflows.KindStepCompleted, "3"))
+	p.mustStep("o-1", entryRecord(1), ownRecord(run.KindStepCompleted, "3"))
 	ranges := p.run("o-1").History
 	p.Must(resetRun("o-1", 0, uint64(ranges[1].To)-1))
 	third := p.run("o-1").Number
@@ -171,7 +171,7 @@ func TestResetTakesOverTheBeginningOfAHistory(t *testing.T) {
 	p.Reopen()
 	*now += int64(time.Hour)
 	p.ring()
-	equal(t, "at its timeout", p.run("o-1").Status, workflows.TimedOut)
+	equal(t, "at its timeout", p.run("o-1").Status, run.TimedOut)
 
 	// All histories begin with that of the first run: it stays while one of them does.
 	for _, number := range []uint64{second, first, fourth, third} {

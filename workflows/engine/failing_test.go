@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 func retryStep(id string, seq uint64) *edriv1.Op {
@@ -60,12 +60,12 @@ func TestFailingStepsAreListedAndRetriedNow(t *testing.T) {
 	equal(t, "entries after the backoff", p.run("o-1").Unread, 2)
 	equal(t, "failing during the attempt", p.found("failing = true"), "o-1")
 
-	p.mustStep("o-1", entryRecord(1), entryRecord(2), ownRecord(workflows.KindStepCompleted, `{"seq":2,"name":"charge","attempt":4}`))
+	p.mustStep("o-1", entryRecord(1), entryRecord(2), ownRecord(run.KindStepCompleted, `{"seq":2,"name":"charge","attempt":4}`))
 	equal(t, "the next failing step", p.detailsOf(number).Failing.Seq, 3)
-	p.mustStep("o-1", ownRecord(workflows.KindStepCompleted, `{"seq":3,"name":"charge","attempt":1}`))
+	p.mustStep("o-1", ownRecord(run.KindStepCompleted, `{"seq":3,"name":"charge","attempt":1}`))
 	equal(t, "failing after both results", p.found("failing = true"), "")
 
-	p.mustStep("o-1", ownRecord(workflows.KindStepFailed, `{"seq":4,"name":"ship","attempt":2,"error":{"type":"late"},"blocks":true}`))
+	p.mustStep("o-1", ownRecord(run.KindStepFailed, `{"seq":4,"name":"ship","attempt":2,"error":{"type":"late"},"blocks":true}`))
 	equal(t, "a step that blocks", p.found(`last_error = "late"`), "o-1")
 	p.Must(terminateRun("o-1", "enough"))
 	equal(t, "failing after the end", p.found("failing = true"), "")

@@ -19,9 +19,9 @@ import (
 	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -159,13 +159,13 @@ func ownRecord(kind, data string) *edriv1.RunRecord {
 }
 
 func completeRecord(result string) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindCompleted, `{"result":`+result+`}`)
+	r := ownRecord(run.KindCompleted, `{"result":`+result+`}`)
 	r.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_COMPLETED, Result: result}}
 	return r
 }
 
 func timerRecord(seq uint64, after time.Duration) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindTimerSet, fmt.Sprintf(`{"seq":%d,"for":"%v"}`, seq, after))
+	r := ownRecord(run.KindTimerSet, fmt.Sprintf(`{"seq":%d,"for":"%v"}`, seq, after))
 	r.Do = &edriv1.RunRecord_SetTimer{SetTimer: &edriv1.SetRunTimer{Seq: seq, After: int64(after)}}
 	return r
 }
@@ -225,7 +225,7 @@ func (p *plant) inbox(id string) string {
 	r := p.run(id)
 	v := p.Core.View()
 	defer v.Close()
-	var entries []workflows.Entry
+	var entries []run.Entry
 	for from := r.Entry + 1; ; from = entries[len(entries)-1].Number + 1 {
 		more, err := rows.EntriesOf(v, r.Number, from)
 		if err != nil {
@@ -250,8 +250,8 @@ func (p *plant) history(id string, number uint64) string {
 	p.Helper()
 	r := p.runOf(id, number)
 	byRevision := map[event.Revision]string{}
-	for _, e := range p.events(workflows.HistoryStream(id)) {
-		byRevision[e.Revision] = strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
+	for _, e := range p.events(run.HistoryStream(id)) {
+		byRevision[e.Revision] = strings.TrimPrefix(e.Type, run.HistoryPrefix)
 		if !json.Valid(e.Data) {
 			p.Errorf("%s of %s is no JSON: %s", e.Type, id, e.Data)
 		}

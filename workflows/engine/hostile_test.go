@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 )
@@ -26,11 +26,11 @@ func TestEventsOfOthersDoNotStandInTheWayOfAHistory(t *testing.T) {
 			p.Must(appendEvent("s", e))
 		}
 	}
-	p.mustStep("o-1", ownRecord(workflows.KindStepCompleted, `{"seq":1}`))
+	p.mustStep("o-1", ownRecord(run.KindStepCompleted, `{"seq":1}`))
 	p.Must(pauseRun("o-1", true, ""))
 	*now += int64(time.Hour)
 	p.ring()
-	equal(t, "status", p.run("o-1").Status, workflows.TimedOut)
+	equal(t, "status", p.run("o-1").Status, run.TimedOut)
 	equal(t, "history", p.history("o-1", number), "started step.completed paused timed_out")
 }
 
@@ -120,7 +120,7 @@ func TestPayloadsThatReadersDoNotTakeAreRefused(t *testing.T) {
 			signalRun("o", "s", test.input), updateRun("o", "u", "n", test.input),
 			startRunOp(&edriv1.StartRun{Id: "o", Type: "order", Input: test.input}),
 			startRunOp(&edriv1.StartRun{Id: "o", Type: "order", Memo: test.input}),
-			advanceRunOp(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{ownRecord(workflows.KindStepCompleted, test.input)}}),
+			advanceRunOp(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{ownRecord(run.KindStepCompleted, test.input)}}),
 			advanceRunOp(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{continueRecord(&edriv1.StartRun{Memo: test.input})}}),
 		} {
 			if got := p.refused(op); got != test.want {
@@ -219,14 +219,14 @@ func TestTerminateAlwaysWorks(t *testing.T) {
 	p.check1(t)
 	p.ring()
 	equal(t, "events", p.runOf("o-1", number).Events, 1+limits.MaxOpen+1+1+limits.MaxMail)
-	statuses := map[workflows.Status]int{}
+	statuses := map[run.Status]int{}
 	inboxes := map[string]int{}
 	for seq := 3; seq <= limits.MaxOpen; seq += 4 {
 		id := fmt.Sprint("c", seq)
 		statuses[p.run(id).Status]++
 		inboxes[p.inbox(id)]++
 	}
-	equal(t, "children", fmt.Sprint(statuses), fmt.Sprint(map[workflows.Status]int{workflows.Running: 333, workflows.Terminated: 167}))
+	equal(t, "children", fmt.Sprint(statuses), fmt.Sprint(map[run.Status]int{run.Running: 333, run.Terminated: 167}))
 	equal(t, "canceled", inboxes[`1 cancel.requested {"reason":"the parent has ended"}`], 167)
 	*now += int64(time.Hour)
 	p.ring()
@@ -258,12 +258,12 @@ func TestFullHistory(t *testing.T) {
 		for p.run(id).Events < limits.MaxEvents {
 			records := make([]*edriv1.RunRecord, min(10_000, limits.MaxEvents-p.run(id).Events))
 			for i := range records {
-				records[i] = ownRecord(workflows.KindStepCompleted, `1`)
+				records[i] = ownRecord(run.KindStepCompleted, `1`)
 			}
 			p.mustStep(id, records...)
 		}
 		p.Must(signalRun(id, "s", ""))
-		equal(t, "a record", p.step(id, ownRecord(workflows.KindStepCompleted, `1`)).GetError().GetCode(), "quota_exceeded")
+		equal(t, "a record", p.step(id, ownRecord(run.KindStepCompleted, `1`)).GetError().GetCode(), "quota_exceeded")
 		equal(t, "an entry", p.step(id, entryRecord(1)).GetError().GetCode(), "quota_exceeded")
 		p.Must(pauseRun(id, true, ""))
 	}
@@ -272,6 +272,6 @@ func TestFullHistory(t *testing.T) {
 	equal(t, "its signal", p.inbox("b"), `1 signal.received {"name":"s"}`)
 	*now += int64(time.Hour)
 	p.ring()
-	equal(t, "c", p.run("c").Status, workflows.TimedOut)
+	equal(t, "c", p.run("c").Status, run.TimedOut)
 	equal(t, "events of c", p.run("c").Events, limits.MaxEvents+3)
 }

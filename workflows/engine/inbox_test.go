@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -79,7 +79,7 @@ func TestEntriesAreConsumedInOrder(t *testing.T) {
 	for what, records := range map[string][]*edriv1.RunRecord{
 		"the second first": {entryRecord(2)}, "the first twice": {entryRecord(1), entryRecord(1)},
 		"one that has not come": {entryRecord(1), entryRecord(2), entryRecord(3)}, "a signal rejected": {rejectRecord(1, "{}")},
-		"one after the end": {entryRecord(1), entryRecord(2), completeRecord("1"), ownRecord(workflows.KindStepCompleted, "1")},
+		"one after the end": {entryRecord(1), entryRecord(2), completeRecord("1"), ownRecord(run.KindStepCompleted, "1")},
 	} {
 		equal(t, what, p.step("o-1", records...).GetError().GetCode(), "invalid")
 	}
@@ -120,7 +120,7 @@ func TestPauseResumeAndRetry(t *testing.T) {
 	equal(t, "paused after that", p.run("o-1").Paused, true)
 	p.Must(signalRun("o-1", "s", ""))
 	// A worker that has the run commits its work.
-	over := p.step("o-1", ownRecord(workflows.KindStepCompleted, "1"))
+	over := p.step("o-1", ownRecord(run.KindStepCompleted, "1"))
 	equal(t, "over", over.Results[0].GetRunAdvanced().GetOver(), true)
 	p.Must(pauseRun("o-1", false, ""))
 	equal(t, "note when it is resumed", p.detailsOf(number).Note, "")
@@ -173,7 +173,7 @@ func TestAwaitReturnsTheEndOfTheChain(t *testing.T) {
 	}
 	short, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
-	if o, err := p.engine.Await(short, p, "o-1", 0); err != nil || o.Status != workflows.Running {
+	if o, err := p.engine.Await(short, p, "o-1", 0); err != nil || o.Status != run.Running {
 		t.Errorf("while it runs: %v, %v", o, err)
 	}
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
@@ -181,7 +181,7 @@ func TestAwaitReturnsTheEndOfTheChain(t *testing.T) {
 	last := p.run("o-1").Number
 	for range 2 {
 		got := <-ended
-		if got.err != nil || got.Status != workflows.Completed || string(got.Result) != "7" || got.Number != last {
+		if got.err != nil || got.Status != run.Completed || string(got.Result) != "7" || got.Number != last {
 			t.Errorf("got %+v, %v", got.Outcome, got.err)
 		}
 	}

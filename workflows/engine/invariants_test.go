@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/apply"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
@@ -200,7 +200,7 @@ func (c *census) inbox(r *rows.Run) {
 	}
 	for n := first; n <= r.Last; n++ {
 		key := rows.PairKey(rows.KindEntry, r.Number, n)
-		if e, err := rows.ParseEntry(c.rows[string(key)]); n > r.Read || err == nil && string(e.Kind) == workflows.KindUpdate {
+		if e, err := rows.ParseEntry(c.rows[string(key)]); n > r.Read || err == nil && string(e.Kind) == run.KindUpdate {
 			c.need(key)
 		}
 		if c.rows[string(key)] == nil {
@@ -342,7 +342,7 @@ func (c *census) carries() {
 			key := rows.PairKey(rows.KindEntry, got.Heir, n+1)
 			c.need(key)
 			e, err := rows.ParseEntry(c.rows[string(key)])
-			if err != nil || !e.Mail || !e.Carried || string(e.Kind) != workflows.KindSignal {
+			if err != nil || !e.Mail || !e.Carried || string(e.Kind) != run.KindSignal {
 				c.Errorf("entry %d of the run %d to come: %+v, %v", n+1, got.Heir, e, err)
 			}
 			bytes += uint64(len(e.Data))

@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/inbox"
 	"github.com/edri-io/edri/internal/base/wakeup"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
@@ -44,7 +44,7 @@ type dispatcher struct {
 	// tasks has the runs that need a worker or have one, by run number. If too many runs wait, the excess stays on disk
 	// and is not in this map (lead_overflow.go).
 	tasks    map[uint64]*task
-	queues   map[workflows.Workflow]*queue
+	queues   map[run.Workflow]*queue
 	sessions map[*Session]bool
 	// toFeed has the runs with new inputs, such as signals, that must be sent to their workers.
 	toFeed []*task
@@ -67,7 +67,7 @@ type dispatcher struct {
 // task is a run that needs a worker or has one.
 type task struct {
 	number  uint64
-	of      workflows.Workflow
+	of      run.Workflow
 	advance uint64
 	last    uint64 // the number of the newest input, such as a signal, that has arrived for the run
 	ready   bool   // the run needs a worker
@@ -129,7 +129,7 @@ func (d *dispatcher) load() error {
 }
 
 func (d *dispatcher) add(n note.Run) *task {
-	t := &task{number: n.Number, of: workflows.Workflow{Type: n.Type, Version: n.Version}}
+	t := &task{number: n.Number, of: run.Workflow{Type: n.Type, Version: n.Version}}
 	d.tasks[n.Number] = t
 	t.update(n)
 	return t
@@ -263,7 +263,7 @@ func (d *dispatcher) changed(n note.Run) {
 	case t == nil:
 		t = d.add(n)
 	case n.Paused && !t.paused && t.holder != nil:
-		t.holder.tell(workflows.Message{Drain: &workflows.Drain{Number: t.number}})
+		t.holder.tell(run.Message{Drain: &run.Drain{Number: t.number}})
 		fallthrough
 	default:
 		t.update(n)
@@ -281,7 +281,7 @@ func (d *dispatcher) changed(n note.Run) {
 // revoke tells the task's worker, if there is one, that it no longer holds the run.
 func (t *task) revoke(reason string) {
 	if t.holder != nil {
-		t.holder.tell(workflows.Message{Revoke: &workflows.Revoke{Number: t.number, Reason: reason}})
+		t.holder.tell(run.Message{Revoke: &run.Revoke{Number: t.number, Reason: reason}})
 	}
 }
 
@@ -309,7 +309,7 @@ func (d *dispatcher) answer(v *core.View) error {
 				return err
 			}
 		}
-		a.session.tell(workflows.Message{Entries: &workflows.Entries{Number: a.number, All: true}})
+		a.session.tell(run.Message{Entries: &run.Entries{Number: a.number, All: true}})
 	}
 	clear(d.asks)
 	d.asks = d.asks[:0]
@@ -326,7 +326,7 @@ func (d *dispatcher) send(v *core.View, t *task, all bool) error {
 			return err
 		}
 		t.sent = entries[len(entries)-1].Number
-		t.holder.tell(workflows.Message{Entries: &workflows.Entries{Number: t.number, Entries: entries}})
+		t.holder.tell(run.Message{Entries: &run.Entries{Number: t.number, Entries: entries}})
 	}
 	return nil
 }

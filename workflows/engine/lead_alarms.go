@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/base/shell"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -54,7 +54,7 @@ type troubles struct {
 }
 
 type pausedRun struct {
-	of workflows.Workflow
+	of run.Workflow
 	// This flag is true if a failure of the code or of a step paused the run, and false if a person did.
 	failed bool
 	// This flag is true once the leader has logged the pause.
@@ -93,7 +93,7 @@ func (t *troubles) changed(n note.Run) {
 		return
 	}
 	p := t.paused[n.Number]
-	p.of, p.failed = workflows.Workflow{Type: n.Type, Version: n.Version}, n.Blocked
+	p.of, p.failed = run.Workflow{Type: n.Type, Version: n.Version}, n.Blocked
 	t.paused[n.Number] = p
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 )
 
@@ -61,7 +61,7 @@ func (x *failureIndex) incidents() map[failures.Digest]incident {
 }
 
 // runs counts the affected runs that are in one of the given states, or all affected runs if no state is given.
-func (in incident) runs(states ...workflows.FailureState) (n int) {
+func (in incident) runs(states ...run.FailureState) (n int) {
 	for _, g := range in {
 		if len(states) == 0 || slices.Contains(states, g.state) {
 			n += len(g.runs)
@@ -74,7 +74,7 @@ func (in incident) runs(states ...workflows.FailureState) (n int) {
 func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
 	lasting := d.lastingFailures(now)
 	for cause, in := range d.troubles.index.incidents() {
-		alarmed := in.runs(workflows.FailurePaused) > 0 || in.runs(workflows.FailureFailed, workflows.FailureTimedOut, workflows.FailureUnfinished) >= failedMany ||
+		alarmed := in.runs(run.FailurePaused) > 0 || in.runs(run.FailureFailed, run.FailureTimedOut, run.FailureUnfinished) >= failedMany ||
 			slices.ContainsFunc(in, func(g *failureGroup) bool { return lasting[g] || g.blamed || g.lacksRight })
 		for _, g := range in {
 			g.alarmed = alarmed
@@ -87,7 +87,7 @@ func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
 		if err != nil {
 			return err
 		}
-		add(troubleAlarm+"failures "+cause.String(), oldest.number, in.runs(), func(run string) core.PrivateAlarm { return in.alarm(run, example) })
+		add(troubleAlarm+"failures "+cause.String(), oldest.number, in.runs(), func(first string) core.PrivateAlarm { return in.alarm(first, example) })
 	}
 	return nil
 }
@@ -108,9 +108,9 @@ func (d *dispatcher) lastingFailures(now int64) map[*failureGroup]bool {
 	return lasting
 }
 
-func (in incident) alarm(run string, example failures.Unresolved) core.PrivateAlarm {
+func (in incident) alarm(first string, example failures.Unresolved) core.PrivateAlarm {
 	var counts []string
-	for _, state := range workflows.FailureStates() {
+	for _, state := range run.FailureStates() {
 		if n := in.runs(state); n > 0 {
 			counts = append(counts, state.Describe(uint64(n)))
 		}
@@ -132,9 +132,9 @@ func (in incident) alarm(run string, example failures.Unresolved) core.PrivateAl
 		a.Public += " (missing permission)"
 	}
 	if example.Step != "" {
-		run += ", in step " + example.Step
+		first += ", in step " + example.Step
 	}
-	a.Text = fmt.Sprintf("%s. The first is %s, with the error: %s", a.Public, run, gist.Error(example.Error))
+	a.Text = fmt.Sprintf("%s. The first is %s, with the error: %s", a.Public, first, gist.Error(example.Error))
 	if example.Blamed {
 		a.Text += ". The step probably kills its worker, for example by using up its memory"
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
 	"github.com/edri-io/edri/workflows/engine/internal/queues"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -28,7 +28,7 @@ type lastGrant struct {
 
 // noteGrants records when each queue last let a run or a step start, so that stuck queues can be detected. It covers
 // only the queues that have waiting work and are not paused.
-func (t *troubles) noteGrants(list []workflows.QueueStatus, now int64) {
+func (t *troubles) noteGrants(list []run.QueueStatus, now int64) {
 	before := t.grants
 	t.grants = map[string]lastGrant{}
 	for _, q := range list {
@@ -45,7 +45,7 @@ func (t *troubles) noteGrants(list []workflows.QueueStatus, now int64) {
 
 // stuckAt returns the time at which a queue counts as stuck if it lets no further work start. A queue whose setting
 // alarm_after is above the default is expected to be slow, and never counts as stuck.
-func (t *troubles) stuckAt(q workflows.QueueStatus) int64 {
+func (t *troubles) stuckAt(q run.QueueStatus) int64 {
 	last, ok := t.grants[q.Name]
 	if !ok || int64(q.Limits.AlarmAfter) > queuerows.DefaultAlarmAfter {
 		return math.MaxInt64

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // wrong returns the alarms that there are.
@@ -79,7 +79,7 @@ func TestRunsThatAFailureHasPausedAreAnAlarm(t *testing.T) {
 
 // failRecordOf is that of an attempt at a step that is tried again.
 func failRecordOf(seq uint64, attempt int) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindStepFailed, fmt.Sprintf(`{"seq":%d,"name":"charge","attempt":%d,"error":{"type":"refused","message":"no \"card\""},"retry_in":"1s"}`, seq, attempt))
+	r := ownRecord(run.KindStepFailed, fmt.Sprintf(`{"seq":%d,"name":"charge","attempt":%d,"error":{"type":"refused","message":"no \"card\""},"retry_in":"1s"}`, seq, attempt))
 	r.Do = &edriv1.RunRecord_SetTimer{SetTimer: &edriv1.SetRunTimer{Seq: seq, After: int64(time.Second)}}
 	return r
 }
@@ -107,7 +107,7 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o.elect()
 	o.join("w", 10)
 	o.expectAlarm("1 run has a failing step")
-	o.mustStep("o-1", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge","attempt":11}`))
+	o.mustStep("o-1", ownRecord(run.KindStepCompleted, `{"seq":1,"name":"charge","attempt":11}`))
 	o.expectAlarm()
 	equal(t, "stats at last", o.stats(), "paused 0+0, failing 0, failed 10")
 
@@ -154,7 +154,7 @@ func TestAFailedStepMayLackItsNameAndError(t *testing.T) {
 	o := setupOffice(t)
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	for i, data := range []string{`{}`, `{"name":"charge","error":{"type":"refused"}}`, `{"name":7}`} {
-		r := ownRecord(workflows.KindStepFailed, data)
+		r := ownRecord(run.KindStepFailed, data)
 		r.Do = failRecordOf(uint64(i+1), 1).Do
 		o.mustStep("o-1", r)
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -41,7 +41,7 @@ func (d *dispatcher) waits(t *task) bool {
 	return d.tasks[t.number] == t && t.holder == nil && t.ready && !t.paused && !t.deciding
 }
 
-func (d *dispatcher) queue(of workflows.Workflow) *queue {
+func (d *dispatcher) queue(of run.Workflow) *queue {
 	q := d.queues[of]
 	if q == nil {
 		q = &queue{}
@@ -127,7 +127,7 @@ func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 	s.held[t.number] = t
 	s.credits--
 	s.assigned++
-	a := &workflows.Assign{Run: stateOf(r), Entries: entries}
+	a := &run.Assign{Run: stateOf(r), Entries: entries}
 	a.Run.Feature = v.Feature
 	if r.Undecided() {
 		a.Run.Rules = replayrules.Newest
@@ -141,6 +141,6 @@ func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 			return err
 		}
 	}
-	s.tell(workflows.Message{Assign: a})
+	s.tell(run.Message{Assign: a})
 	return nil
 }

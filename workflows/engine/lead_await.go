@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -99,7 +99,7 @@ type Viewer interface{ View() *core.View }
 // Outcome describes how a run ended. Status is workflows.Running if the run has not ended.
 type Outcome struct {
 	Number          uint64
-	Status          workflows.Status
+	Status          run.Status
 	Result, Failure []byte // the run's result or its error, as JSON
 }
 
@@ -127,7 +127,7 @@ func (e *Engine) Await(ctx context.Context, node Viewer, id string, number uint6
 	for {
 		o, next, changed, stop, err := e.look(node, id, number)
 		switch {
-		case err != nil || o.Status != workflows.Running && next == 0:
+		case err != nil || o.Status != run.Running && next == 0:
 			stop()
 			return o, err
 		case next != 0:
@@ -163,7 +163,7 @@ func (e *Engine) look(node Viewer, id string, number uint64) (o Outcome, next ui
 	// The run was found by its id alone, so no watch was registered before the state was read. The caller must call
 	// again with the run's number, or it could miss the run's end.
 	if number == 0 {
-		return Outcome{Number: r.Number, Status: workflows.Running}, r.Number, changed, stop, nil
+		return Outcome{Number: r.Number, Status: run.Running}, r.Number, changed, stop, nil
 	}
 	o = Outcome{Number: r.Number, Status: rows.Statuses[r.Status]}
 	if r.Status == rows.StatusRunning {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -16,7 +16,7 @@ type expiredRuns struct {
 }
 
 type expiredRun struct {
-	run     workflows.Run
+	run     run.Run
 	outcome Outcome
 	next    uint64 // the number of the run's successor, or 0
 }
@@ -35,7 +35,7 @@ func (e *Engine) Remembers(id string) bool {
 }
 
 // Remembered returns the runs that retention has deleted, in no order. See RememberOutcomes.
-func (e *Engine) Remembered() (all []workflows.Run) {
+func (e *Engine) Remembered() (all []run.Run) {
 	e.expired.mu.Lock()
 	defer e.expired.mu.Unlock()
 	for _, runs := range e.expired.byID {

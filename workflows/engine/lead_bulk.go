@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/repair"
@@ -41,7 +41,7 @@ type StrictRepairer interface {
 	Repairer
 	// RetryStrictly retries a run. It returns check_failed if the retry has a risk, such as repeated work, that is not
 	// among the accepted risks.
-	RetryStrictly(ctx context.Context, u Unresolved, accept workflows.Risks, note string) error
+	RetryStrictly(ctx context.Context, u Unresolved, accept run.Risks, note string) error
 }
 
 // bulkRunner executes bulk repairs, which retry or dismiss many failed runs. It handles each run in the ordinary way,
@@ -82,7 +82,7 @@ func (r *bulkRunner) round(ctx context.Context) (more bool, err error) {
 	list, err := bulk.All(v)
 	v.Close()
 	for _, b := range list {
-		if b.State != workflows.BulkRunning {
+		if b.State != run.BulkRunning {
 			delete(r.runs, b.Number)
 			continue
 		}
@@ -131,7 +131,7 @@ func (r *bulkRunner) repair(ctx context.Context, b *bulk.Repair, runs []uint64, 
 		return err
 	}
 	defer by.Close()
-	errs, risks := make([]error, len(runs)), make([]workflows.Risks, len(runs))
+	errs, risks := make([]error, len(runs)), make([]run.Risks, len(runs))
 	var group sync.WaitGroup
 	for begin := range bulkAtOnce {
 		group.Go(func() {
@@ -156,7 +156,7 @@ func (r *bulkRunner) repair(ctx context.Context, b *bulk.Repair, runs []uint64, 
 		a.Refused++
 		a.FirstRefused = cmp.Or(a.FirstRefused, runs[i])
 		for kind := range risks[i].Kinds() {
-			bulk.AddSkipped(a.Skipped.Of(kind), workflows.SkippedRuns{Runs: 1, Number: runs[i]})
+			bulk.AddSkipped(a.Skipped.Of(kind), run.SkippedRuns{Runs: 1, Number: runs[i]})
 		}
 	}
 	a.To, a.Reached, a.Denied = runs[len(runs)-1], uint64(len(runs)), denied == len(runs)
@@ -166,20 +166,20 @@ func (r *bulkRunner) repair(ctx context.Context, b *bulk.Repair, runs []uint64, 
 
 // repairRun retries one run or dismisses its failure. It returns no error if the run no longer needs that. If a retry
 // is refused, repairRun also returns the kinds of possible harm that the person would have to accept.
-func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk.Repair, number uint64) (workflows.Risks, error) {
+func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk.Repair, number uint64) (run.Risks, error) {
 	u, wanted, err := r.failure(b, number)
 	if !wanted || err != nil {
 		return 0, err
 	}
 	var refusal error
 	strict, retries := by.(StrictRepairer)
-	retries = retries && !b.Dismiss && u.State != workflows.FailureRetrying
+	retries = retries && !b.Dismiss && u.State != run.FailureRetrying
 	if retries {
 		refusal = r.retry(ctx, strict, b, u)
 	} else {
 		refusal = by.Repair(ctx, u, b.Dismiss, b.Note)
 	}
-	if refusal == nil || u.State == workflows.FailureRetrying && event.CodeOf(refusal) == event.CodeCheckFailed {
+	if refusal == nil || u.State == run.FailureRetrying && event.CodeOf(refusal) == event.CodeCheckFailed {
 		return 0, nil // the repair succeeded, or the step's next attempt is already running
 	}
 	if _, wanted, err := r.failure(b, number); !wanted || err != nil {
@@ -196,13 +196,13 @@ func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk.Repair,
 func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk.Repair, u Unresolved) error {
 	for last := u.Number; ; {
 		refusal := by.RetryStrictly(ctx, u, b.Accept, b.Note)
-		if event.CodeOf(refusal) != event.CodeCheckFailed || b.Accept&workflows.RiskReplaced == 0 || !u.State.Ended() {
+		if event.CodeOf(refusal) != event.CodeCheckFailed || b.Accept&run.RiskReplaced == 0 || !u.State.Ended() {
 			return refusal
 		}
 		patience, cancel := context.WithTimeout(ctx, openRunTimeout)
 		other, err := r.engine.Await(patience, r.node, u.ID, 0)
 		cancel()
-		if err != nil || other.Status == workflows.Running || other.Number == last {
+		if err != nil || other.Status == run.Running || other.Number == last {
 			return refusal
 		}
 		last = other.Number
@@ -211,7 +211,7 @@ func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk.Repai
 
 // risksOf returns the kinds of possible harm, such as repeated work, that a person must still accept before a run can
 // be retried. It returns none if accepting them would not help.
-func (r *bulkRunner) risksOf(ctx context.Context, u Unresolved, accepted workflows.Risks) workflows.Risks {
+func (r *bulkRunner) risksOf(ctx context.Context, u Unresolved, accepted run.Risks) run.Risks {
 	plan, err := r.engine.PlanRetry(ctx, r.node.View, Retry{Run: u.ID, Number: u.Number, Preview: true, Accept: accepted})
 	if err != nil || len(plan.Undecided)+len(plan.Pauses) > 0 {
 		return 0

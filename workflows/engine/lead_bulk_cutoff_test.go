@@ -12,7 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 )
 
@@ -21,7 +21,7 @@ func setupCutoffs(t *testing.T) *office {
 	return o
 }
 
-func (o *office) previewBulk(b workflows.BulkRepair) (p workflows.BulkPreview) {
+func (o *office) previewBulk(b run.BulkRepair) (p run.BulkPreview) {
 	o.beside(func() {
 		var err error
 		p, err = o.engine.PreviewBulkRepair(context.Background(), o.View, b)
@@ -30,7 +30,7 @@ func (o *office) previewBulk(b workflows.BulkRepair) (p workflows.BulkPreview) {
 	return p
 }
 
-func cutoffOp(dismiss bool, c workflows.BulkCutoff) *edriv1.Op {
+func cutoffOp(dismiss bool, c run.BulkCutoff) *edriv1.Op {
 	return startBulkOp(&edriv1.StartBulkRepair{Workflow: "order", Dismiss: dismiss, Cutoff: &edriv1.BulkCutoff{Stamp: c.Stamp, Position: uint64(c.Position)}})
 }
 
@@ -66,7 +66,7 @@ func TestABulkRepairTakesOnlyThePreviewedRuns(t *testing.T) {
 			o.block("paused-again")
 			o.mustStep("next-step", failRecordOf(1, 1))
 			o.failInEachWay("shown")
-			p := o.previewBulk(workflows.BulkRepair{Workflow: "order", Dismiss: c.dismiss})
+			p := o.previewBulk(run.BulkRepair{Workflow: "order", Dismiss: c.dismiss})
 			equal(t, "previewed runs", p.Runs, c.shown)
 
 			o.pass(c.clock)
@@ -75,7 +75,7 @@ func TestABulkRepairTakesOnlyThePreviewedRuns(t *testing.T) {
 			o.mustStep("old", failedRecord("bank", "down"))
 			o.Must(pauseRun("paused-again", false, ""))
 			o.block("paused-again")
-			o.mustStep("next-step", ownRecord(workflows.KindStepCompleted, `{"seq":1,"attempt":2}`), failRecordOf(2, 1))
+			o.mustStep("next-step", ownRecord(run.KindStepCompleted, `{"seq":1,"attempt":2}`), failRecordOf(2, 1))
 			nextAttempt := failRecordOf(1, 2)
 			nextAttempt.GetSetTimer().Seq = 2 // The first timer has not fired.
 			o.mustStep("shown-retrying", nextAttempt)
@@ -98,7 +98,7 @@ func TestABulkRepairTakesOnlyThePreviewedRuns(t *testing.T) {
 
 func TestAnEmptyCutoffIsRefused(t *testing.T) {
 	t.Parallel()
-	body, err := proto.Marshal(cutoffOp(false, workflows.BulkCutoff{}).GetStartBulkRepair())
+	body, err := proto.Marshal(cutoffOp(false, run.BulkCutoff{}).GetStartBulkRepair())
 	equal(t, "error", err, nil)
 	_, err = bulk.DecodeStart(body)
 	equal(t, "code", event.CodeOf(err), event.CodeInvalid)
@@ -108,10 +108,10 @@ func TestAGroupCountsItsStepsAndKeepsItsID(t *testing.T) {
 	t.Parallel()
 	o := setupCutoffs(t)
 	failed := func(seq int, name, message string) *edriv1.RunRecord {
-		return ownRecord(workflows.KindStepFailed, fmt.Sprintf(`{"seq":%d,"asked":%[1]d,"name":%q,"error":{"type":"bank","message":%q}}`, seq, name, message))
+		return ownRecord(run.KindStepFailed, fmt.Sprintf(`{"seq":%d,"asked":%[1]d,"name":%q,"error":{"type":"bank","message":%q}}`, seq, name, message))
 	}
 	completed := func(seq int, name string) *edriv1.RunRecord {
-		return ownRecord(workflows.KindStepCompleted, fmt.Sprintf(`{"seq":%d,"name":%q}`, seq, name))
+		return ownRecord(run.KindStepCompleted, fmt.Sprintf(`{"seq":%d,"name":%q}`, seq, name))
 	}
 	compensated := failedRecord("bank", "down")
 	compensated.Data = `{"compensated":true}`
@@ -124,7 +124,7 @@ func TestAGroupCountsItsStepsAndKeepsItsID(t *testing.T) {
 		o.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		o.mustStep(id, records...)
 	}
-	withoutStep := Unresolved{Workflow: "order", State: workflows.FailureFailed, Error: "bank: down", errorType: "bank"}
+	withoutStep := Unresolved{Workflow: "order", State: run.FailureFailed, Error: "bank: down", errorType: "bank"}
 	for range 2 {
 		for range 2 { // The second call takes the steps from the index.
 			list := o.unresolved()

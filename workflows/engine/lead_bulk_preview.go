@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -27,7 +27,7 @@ const (
 )
 
 // PreviewBulkRepair tells what the retry or dismissal of many failed runs would do. Only the leader can answer.
-func (e *Engine) PreviewBulkRepair(ctx context.Context, view func() *core.View, ask workflows.BulkRepair) (p workflows.BulkPreview, _ error) {
+func (e *Engine) PreviewBulkRepair(ctx context.Context, view func() *core.View, ask run.BulkRepair) (p run.BulkPreview, _ error) {
 	b, err := previewedRepair(view, ask)
 	if err != nil {
 		return p, err
@@ -47,7 +47,7 @@ func (e *Engine) PreviewBulkRepair(ctx context.Context, view func() *core.View, 
 }
 
 // previewedRepair returns a repair that selects the runs which have failed until now.
-func previewedRepair(view func() *core.View, ask workflows.BulkRepair) (*bulk.Repair, error) {
+func previewedRepair(view func() *core.View, ask run.BulkRepair) (*bulk.Repair, error) {
 	b := new(bulk.Repair)
 	b.BulkRepair = ask
 	if err := bulk.Check(*b); err != nil {
@@ -59,30 +59,30 @@ func previewedRepair(view func() *core.View, ask workflows.BulkRepair) (*bulk.Re
 		return nil, err
 	}
 	b.Number, b.Started = math.MaxUint64, time.Unix(0, v.Stamp)
-	if b.Cutoff == (workflows.BulkCutoff{}) || b.Cutoff.Stamp > v.Stamp {
-		b.Cutoff = workflows.BulkCutoff{Stamp: v.Stamp, Position: v.Journal().Last()}
+	if b.Cutoff == (run.BulkCutoff{}) || b.Cutoff.Stamp > v.Stamp {
+		b.Cutoff = run.BulkCutoff{Stamp: v.Stamp, Position: v.Journal().Last()}
 	}
 	return b, nil
 }
 
 // unfinishedIn counts the runs that have left each kind of work undone. All runs of a group have left the same work.
-func unfinishedIn(view func() *core.View, groups [][]uint64) (list []workflows.Unfinished, _ error) {
+func unfinishedIn(view func() *core.View, groups [][]uint64) (list []run.Unfinished, _ error) {
 	v := view()
 	defer v.Close()
-	counts := map[workflows.Unfinished]uint64{}
+	counts := map[run.Unfinished]uint64{}
 	for _, runs := range groups {
 		left, err := rows.ParseUnfinished(v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, runs[len(runs)-1])))
 		if err != nil {
 			return nil, err
 		}
 		for _, u := range left {
-			counts[workflows.Unfinished{Kind: u.Kind, Name: u.Name}] += uint64(len(runs))
+			counts[run.Unfinished{Kind: u.Kind, Name: u.Name}] += uint64(len(runs))
 		}
 	}
 	for u, runs := range counts {
-		list = append(list, workflows.Unfinished{Kind: u.Kind, Name: u.Name, Count: runs})
+		list = append(list, run.Unfinished{Kind: u.Kind, Name: u.Name, Count: runs})
 	}
-	slices.SortFunc(list, func(a, b workflows.Unfinished) int {
+	slices.SortFunc(list, func(a, b run.Unfinished) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
 	})
 	return list, nil
@@ -109,7 +109,7 @@ func (e *Engine) previewRetries(ctx context.Context, view func() *core.View, run
 }
 
 // planOneOfMany plans the retry of a run as a bulk repair would make it.
-func (e *Engine) planOneOfMany(ctx context.Context, view func() *core.View, number uint64, accept workflows.Risks) (Plan, error) {
+func (e *Engine) planOneOfMany(ctx context.Context, view func() *core.View, number uint64, accept run.Risks) (Plan, error) {
 	v := view()
 	u, err := failures.UnresolvedOf(v, number)
 	v.Close()
@@ -118,7 +118,7 @@ func (e *Engine) planOneOfMany(ctx context.Context, view func() *core.View, numb
 		return Plan{}, err
 	case u.State == "":
 		return Plan{}, event.Errorf(event.CodeCheckFailed, "a run has just been repaired")
-	case u.State == workflows.FailureRetrying:
+	case u.State == run.FailureRetrying:
 		return Plan{Summary: repair.Summary{Steps: []repair.Step{{Name: u.Step}}}}, nil
 	}
 	return e.PlanRetry(ctx, view, Retry{Run: u.ID, Number: number, Preview: true, Accept: accept})
@@ -126,10 +126,10 @@ func (e *Engine) planOneOfMany(ctx context.Context, view func() *core.View, numb
 
 // retryTally sums the plans of many retries in a preview.
 type retryTally struct {
-	accept workflows.Risks
+	accept run.Risks
 
 	mu      sync.Mutex
-	preview *workflows.BulkPreview
+	preview *run.BulkPreview
 }
 
 func (t *retryTally) add(plan Plan, refusal error) {
@@ -173,41 +173,41 @@ func (t *retryTally) add(plan Plan, refusal error) {
 }
 
 // addPause counts a run in the group of the pauses that need the same answer, or else have the same reason.
-func (t *retryTally) addPause(pause workflows.RepairPause) {
+func (t *retryTally) addPause(pause run.RepairPause) {
 	p := t.preview
-	i := slices.IndexFunc(p.Pauses, func(g workflows.BulkPause) bool {
+	i := slices.IndexFunc(p.Pauses, func(g run.BulkPause) bool {
 		return g.Example.Advice() == pause.Advice() && (len(pause.OtherWork) > 0 || gist.Of(g.Example.Why) == gist.Of(pause.Why))
 	})
 	if i >= 0 {
 		p.Pauses[i].Runs++
 	} else if len(p.Pauses) < maxPreviewed {
-		p.Pauses = append(p.Pauses, workflows.BulkPause{Example: pause, Runs: 1})
+		p.Pauses = append(p.Pauses, run.BulkPause{Example: pause, Runs: 1})
 	}
 }
 
 func (t *retryTally) addStep(step repair.Step) {
 	p := t.preview
-	i := slices.IndexFunc(p.Steps, func(s workflows.RepeatedStep) bool { return s.Name == step.Name && s.NewID == step.NewID })
+	i := slices.IndexFunc(p.Steps, func(s run.RepeatedStep) bool { return s.Name == step.Name && s.NewID == step.NewID })
 	if i >= 0 {
 		p.Steps[i].Runs++
 	} else if len(p.Steps) < maxPreviewed {
-		p.Steps = append(p.Steps, workflows.RepeatedStep{Name: step.Name, NewID: step.NewID, Runs: 1})
+		p.Steps = append(p.Steps, run.RepeatedStep{Name: step.Name, NewID: step.NewID, Runs: 1})
 	}
 }
 
 // addRisks counts one run for each kind among its risks.
-func (t *retryTally) addRisks(risks []workflows.Risk) {
+func (t *retryTally) addRisks(risks []run.Risk) {
 	p := t.preview
-	var counted workflows.Risks
+	var counted run.Risks
 	for _, risk := range risks {
 		if counted&risk.Kind != 0 {
 			continue
 		}
 		counted |= risk.Kind
-		if i := slices.IndexFunc(p.Risks, func(r workflows.BulkRisk) bool { return r.Example.Kind == risk.Kind }); i >= 0 {
+		if i := slices.IndexFunc(p.Risks, func(r run.BulkRisk) bool { return r.Example.Kind == risk.Kind }); i >= 0 {
 			p.Risks[i].Runs++
 		} else {
-			p.Risks = append(p.Risks, workflows.BulkRisk{Example: risk, Runs: 1})
+			p.Risks = append(p.Risks, run.BulkRisk{Example: risk, Runs: 1})
 		}
 	}
 	if counted&^t.accept != 0 {
@@ -219,11 +219,11 @@ func (t *retryTally) addRisks(risks []workflows.Risk) {
 func (t *retryTally) sort() {
 	p := t.preview
 	slices.Sort(p.Compensations)
-	slices.SortFunc(p.Pauses, func(a, b workflows.BulkPause) int {
+	slices.SortFunc(p.Pauses, func(a, b run.BulkPause) int {
 		return cmp.Or(cmp.Compare(b.Runs, a.Runs), cmp.Compare(a.Example.Advice(), b.Example.Advice()))
 	})
-	slices.SortFunc(p.Risks, func(a, b workflows.BulkRisk) int { return cmp.Compare(a.Example.Kind, b.Example.Kind) })
-	slices.SortFunc(p.Steps, func(a, b workflows.RepeatedStep) int {
+	slices.SortFunc(p.Risks, func(a, b run.BulkRisk) int { return cmp.Compare(a.Example.Kind, b.Example.Kind) })
+	slices.SortFunc(p.Steps, func(a, b run.RepeatedStep) int {
 		switch {
 		case a.NewID == b.NewID:
 			return cmp.Or(cmp.Compare(b.Runs, a.Runs), cmp.Compare(a.Name, b.Name))

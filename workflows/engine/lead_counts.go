@@ -12,7 +12,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/wakeup"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -208,7 +208,7 @@ func (e *Engine) Count(ctx context.Context, view func() *core.View) {
 // RunCount is the number of runs with the same workflow, status and paused flag.
 type RunCount struct {
 	Type   string
-	Status workflows.Status
+	Status run.Status
 	Paused bool
 	Runs   uint64
 }

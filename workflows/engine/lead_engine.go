@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/inbox"
 	"github.com/edri-io/edri/internal/base/wakeup"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 )
 
@@ -135,8 +135,8 @@ func (e *Engine) lead(node Node) *dispatcher {
 	d := &dispatcher{
 		node: node, logger: e.logger, inbox: inbox.New(), looks: make(chan struct{}, 1),
 		troubles: newTroubles(), versions: versions{of: map[string]*served{}},
-		overflows: overflows{front: maxFront, counts: map[demandOf]int{}, moving: map[workflows.Workflow]int{}},
-		tasks:     map[uint64]*task{}, queues: map[workflows.Workflow]*queue{},
+		overflows: overflows{front: maxFront, counts: map[demandOf]int{}, moving: map[run.Workflow]int{}},
+		tasks:     map[uint64]*task{}, queues: map[run.Workflow]*queue{},
 		sessions: map[*Session]bool{}, queries: map[uint64]*query{}, testRules: &e.TestRules,
 	}
 	if e.TimeStep != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
@@ -33,7 +33,7 @@ type signalHold struct {
 // advanced handles the result of a commit of a run's progress. If the commit was refused with check_failed, it starts a
 // hold: the leader briefly refuses new signals, so that the run can end. Any other result ends the run's hold. It also
 // removes expired holds.
-func (h *signalHolds) advanced(a *workflows.Advanced, now int64) {
+func (h *signalHolds) advanced(a *run.Advanced, now int64) {
 	refused := a.Err != nil && a.Err.Code == event.CodeCheckFailed
 	if !refused && !h.some.Load() {
 		return
@@ -90,7 +90,7 @@ func (e *Engine) admit(op uint32, body []byte) *event.Error {
 			id = o.ID
 		}
 	}
-	stream := workflows.HistoryStream(string(id))
+	stream := run.HistoryStream(string(id))
 	if !d.signalHolds.has(stream, d.node.Now()) {
 		return nil
 	}
@@ -112,5 +112,5 @@ func IsLooking(err error) bool {
 	if len(refused.Violations) == 1 {
 		refused = refused.Violations[0].Err
 	}
-	return refused.Code == event.CodeOverloaded && strings.HasPrefix(refused.Stream, workflows.HistoryStream(""))
+	return refused.Code == event.CodeOverloaded && strings.HasPrefix(refused.Stream, run.HistoryStream(""))
 }

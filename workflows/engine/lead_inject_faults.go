@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Test clusters use the methods in this file to simulate worker faults.
@@ -52,6 +52,6 @@ func (l *Leader) Drain(number uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if t := l.tasks[number]; t != nil && t.holder != nil {
-		t.holder.tell(workflows.Message{Drain: &workflows.Drain{Number: number}})
+		t.holder.tell(run.Message{Drain: &run.Drain{Number: number}})
 	}
 }

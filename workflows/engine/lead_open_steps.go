@@ -10,7 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -119,7 +119,7 @@ func (e *Engine) askOpenSteps(ctx context.Context, r *rows.Run, s *StepToComplet
 	input.String("name", s.Name).JSON("result", s.Result)
 	limited, cancel := context.WithTimeout(ctx, openStepsTimeout)
 	defer cancel()
-	result, failure, err := e.Query(limited, string(r.ID), r.Number, workflows.QueryOpenSteps, input.Done())
+	result, failure, err := e.Query(limited, string(r.ID), r.Number, run.QueryOpenSteps, input.Done())
 	switch {
 	case ctx.Err() != nil:
 		return nil, false, ctx.Err()
@@ -148,7 +148,7 @@ func (d *dispatcher) stepsBegun(r *rows.Run) (open []history.OpenStep, err error
 	defer v.Close()
 	s := history.Begun{BySeq: map[uint64]int{}}
 	err = history.EachEvent(v, r, func(at event.Revision, e *event.Event) error {
-		s.Add(at, strings.TrimPrefix(e.Type, workflows.HistoryPrefix), e.Data)
+		s.Add(at, strings.TrimPrefix(e.Type, run.HistoryPrefix), e.Data)
 		return nil
 	})
 	if err != nil {

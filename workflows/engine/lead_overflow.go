@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -33,7 +33,7 @@ type overflows struct {
 	counts map[demandOf]int
 	// moving counts the active MoveRuns calls for each workflow version. Meanwhile, the refill method loads no waiting
 	// runs of these versions from disk.
-	moving map[workflows.Workflow]int
+	moving map[run.Workflow]int
 }
 
 // demandOf is the map key for counting the runs that need a worker. It has the workflow's name and the kind of worker
@@ -43,8 +43,8 @@ type demandOf struct {
 	rows.Demand
 }
 
-func (k demandOf) workflow() workflows.Workflow {
-	return workflows.Workflow{Type: k.typ, Version: k.Version}
+func (k demandOf) workflow() run.Workflow {
+	return run.Workflow{Type: k.typ, Version: k.Version}
 }
 
 // overflow tracks the waiting runs of one queue that are not in memory.
@@ -152,7 +152,7 @@ func (d *dispatcher) refill() (read bool, _ error) {
 	return read, nil
 }
 
-func (d *dispatcher) readOverflow(of workflows.Workflow, o *overflow) error {
+func (d *dispatcher) readOverflow(of run.Workflow, o *overflow) error {
 	if o.pass.IsEmpty() {
 		o.pass, o.next = o.next, rows.RunRange{}
 	}
@@ -205,8 +205,8 @@ func (d *dispatcher) countOverflows() map[demandOf]int {
 
 // waitingInOverflows counts, for each queue, the runs that wait for a worker but are only on disk. It
 // leaves out paused runs.
-func (d *dispatcher) waitingInOverflows() map[workflows.Workflow]int {
-	waiting := map[workflows.Workflow]int{}
+func (d *dispatcher) waitingInOverflows() map[run.Workflow]int {
+	waiting := map[run.Workflow]int{}
 	for of, n := range d.countOverflows() {
 		if !of.Paused {
 			waiting[of.workflow()] += n
@@ -217,7 +217,7 @@ func (d *dispatcher) waitingInOverflows() map[workflows.Workflow]int {
 
 // holdOverflow stops the leader from loading the waiting runs of a workflow version from disk, until the returned
 // function is called.
-func (d *dispatcher) holdOverflow(of workflows.Workflow) (release func()) {
+func (d *dispatcher) holdOverflow(of run.Workflow) (release func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.overflows.moving[of]++
@@ -233,7 +233,7 @@ func (d *dispatcher) holdOverflow(of workflows.Workflow) (release func()) {
 
 // unbegunInOverflow returns the runs of a workflow version that wait only on disk, and whose code has recorded no
 // progress. Each call reads one batch from the given range of run numbers, and removes that batch from the range.
-func (d *dispatcher) unbegunInOverflow(of workflows.Workflow, rest *rows.RunRange) (runs []uint64, _ error) {
+func (d *dispatcher) unbegunInOverflow(of run.Workflow, rest *rows.RunRange) (runs []uint64, _ error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.overflows.used || d.node.Now() < d.overflows.adoptUntil {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/workflows"
 )
 
 const testFront = 10
@@ -49,9 +49,9 @@ func (o *crowdedOffice) startNext(delay time.Duration) {
 	o.settle()
 }
 
-func (o *crowdedOffice) worker(version uint32, held ...workflows.Held) *Session {
+func (o *crowdedOffice) worker(version uint32, held ...run.Held) *Session {
 	o.Helper()
-	s, err := o.engine.joinCurrent(workflows.Worker{Workflows: []workflows.Workflow{{Type: "order", Version: version}}, Held: held})
+	s, err := o.engine.joinCurrent(run.Worker{Workflows: []run.Workflow{{Type: "order", Version: version}}, Held: held})
 	if err != nil {
 		o.Fatalf("join: %v", err)
 	}
@@ -83,7 +83,7 @@ func (o *crowdedOffice) serveOne(s *Session) (id string, losses int) {
 			id, _, _ = strings.Cut(told, "@")
 			o.Must(terminateRun(id, ""))
 			o.told(s)
-			return id, strings.Count(told, workflows.KindWorkerLost)
+			return id, strings.Count(told, run.KindWorkerLost)
 		}
 	}
 	o.Fatalf("the worker gets no run")
@@ -117,7 +117,7 @@ func TestANewLeaderNotesALossOnlyForOverflowThatAWorkerMayHaveHad(t *testing.T) 
 	o.startNext(time.Minute)
 	o.elect()
 	o.wantWaiting(60, 1)
-	back := o.worker(1, workflows.Held{Number: o.run("o-58").Number}, workflows.Held{Number: o.run("o-59").Number, Advance: foreign.Attach})
+	back := o.worker(1, run.Held{Number: o.run("o-58").Number}, run.Held{Number: o.run("o-59").Number, Advance: foreign.Attach})
 	equal(t, "the worker that is back", o.told(back), "assign o-59@0 []+1")
 	o.Must(terminateRun("o-58", ""))
 	o.Must(terminateRun("o-59", ""))

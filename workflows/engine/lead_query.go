@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -26,14 +26,14 @@ type query struct {
 
 type answer struct {
 	result  []byte
-	failure *workflows.Error
+	failure *run.Error
 	err     error
 }
 
 // Query sends a query to a run's code. It uses the worker that holds the run, or else another worker with the run's
 // version. The node must be the leader. The caller must first wait until the node has applied all commits that the
 // answer should reflect.
-func (e *Engine) Query(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *workflows.Error, error) {
+func (e *Engine) Query(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *run.Error, error) {
 	d := e.leading.Load()
 	if d == nil {
 		return nil, nil, event.Errorf(event.CodeNotLeader, "this node does not lead")
@@ -114,13 +114,13 @@ func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint6
 	if err != nil {
 		return nil, err
 	}
-	entries = firstEntries(slices.DeleteFunc(entries, func(e workflows.Entry) bool { return e.Number > through }))
+	entries = firstEntries(slices.DeleteFunc(entries, func(e run.Entry) bool { return e.Number > through }))
 	d.asked++
 	q := &query{id: d.asked, run: r.Number, advance: r.Advance, through: min(through, r.Last), session: s, done: make(chan answer, 1)}
 	d.queries[d.asked] = q
 	state := stateOf(r)
 	state.Feature = v.Feature
-	s.tell(workflows.Message{Query: &workflows.Query{ID: d.asked, Run: state, Name: name, Input: input, Entries: entries}})
+	s.tell(run.Message{Query: &run.Query{ID: d.asked, Run: state, Name: name, Input: input, Entries: entries}})
 	return q, nil
 }
 
@@ -130,7 +130,7 @@ const maxQueryEntryBytes = 512 << 10
 
 // firstEntries returns as many of a run's first inputs as fit in maxQueryEntryBytes, but always at least
 // one if there is any.
-func firstEntries(entries []workflows.Entry) []workflows.Entry {
+func firstEntries(entries []run.Entry) []run.Entry {
 	bytes := 0
 	for i := range entries {
 		bytes += len(entries[i].Data)
@@ -146,7 +146,7 @@ func (d *dispatcher) workerForQuery(r *rows.Run) *Session {
 	if t := d.tasks[r.Number]; t != nil && t.holder != nil {
 		return t.holder
 	}
-	q := d.queues[workflows.Workflow{Type: string(r.Type), Version: r.Version}]
+	q := d.queues[run.Workflow{Type: string(r.Type), Version: r.Version}]
 	if q == nil || len(q.workers) == 0 {
 		return nil
 	}
@@ -172,7 +172,7 @@ func (e *Engine) Holder(number uint64) string {
 
 // Workers returns how many workers have a workflow's code. The second result is true only if this node is the leader
 // and has loaded the runs.
-func (e *Engine) Workers(of workflows.Workflow) (n int, known bool) {
+func (e *Engine) Workers(of run.Workflow) (n int, known bool) {
 	d := e.leading.Load()
 	if d == nil {
 		return 0, false

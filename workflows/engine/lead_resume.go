@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
@@ -71,7 +71,7 @@ func (d *dispatcher) assignAgain(s *Session, numbers []uint64) {
 			}
 		}
 		if s.held[number] == nil {
-			s.tell(workflows.Message{Revoke: &workflows.Revoke{Number: number, Reason: "the run has ended, or is another worker's"}})
+			s.tell(run.Message{Revoke: &run.Revoke{Number: number, Reason: "the run has ended, or is another worker's"}})
 		}
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
@@ -16,7 +16,7 @@ import (
 // the run may have begun, and by which rules. Test clusters also use this to give runs older rules (Engine.TestRules).
 
 // checkRules refuses a worker that would not begin runs with the newest replay rules.
-func checkRules(w *workflows.Worker) error {
+func checkRules(w *run.Worker) error {
 	switch {
 	case w.FirstRules < replayrules.Newest:
 		return check.Invalid("%s", replayrules.OldWorker)

@@ -6,11 +6,11 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // joinCurrent is Join for a worker of this release.
-func (e *Engine) joinCurrent(w workflows.Worker) (*Session, error) {
+func (e *Engine) joinCurrent(w run.Worker) (*Session, error) {
 	w.Rules, w.FirstRules = replayrules.Newest, replayrules.Newest
 	return e.Join(w)
 }
@@ -28,7 +28,7 @@ func TestOnlyAWorkerThatBeginsRunsWithTheNewestRulesJoins(t *testing.T) {
 		"a worker of the first release": {0, 0, "upgrade its SDK"},
 		"a worker of a later release":   {99, 99, "does not know the rules 99"},
 	} {
-		_, err := o.engine.Join(workflows.Worker{Rules: c.rules, FirstRules: c.first, Workflows: []workflows.Workflow{{Type: "order", Version: 1}}})
+		_, err := o.engine.Join(run.Worker{Rules: c.rules, FirstRules: c.first, Workflows: []run.Workflow{{Type: "order", Version: 1}}})
 		if c.refusal == "" && err == nil {
 			continue
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -19,7 +19,7 @@ import (
 type Session struct {
 	dispatcher *dispatcher
 	name       string
-	workflows  []workflows.Workflow
+	workflows  []run.Workflow
 	ready      chan struct{}
 	near       bool // the worker is in the leader's own process; see JoinNear
 	instance   string
@@ -28,25 +28,25 @@ type Session struct {
 
 	// The dispatcher's mu guards this group of fields.
 	credits int
-	load    workflows.Load // Slots is 0 if the worker has not reported its load
+	load    run.Load // Slots is 0 if the worker has not reported its load
 	// assigned counts the runs that were assigned in this session.
 	assigned uint64
 	held     map[uint64]*task
 	heard    int64 // when the worker was last heard from, in cluster time
 
 	mu  sync.Mutex
-	out []workflows.Message
+	out []run.Message
 	err error
 }
 
 // Join registers a worker with the leader, and returns the worker's session.
-func (e *Engine) Join(w workflows.Worker) (*Session, error) { return e.join(w, false) }
+func (e *Engine) Join(w run.Worker) (*Session, error) { return e.join(w, false) }
 
 // JoinNear is like Join, for a worker in the leader's own process. The session never times out, so the worker must
 // call Leave when it stops.
-func (e *Engine) JoinNear(w workflows.Worker) (*Session, error) { return e.join(w, true) }
+func (e *Engine) JoinNear(w run.Worker) (*Session, error) { return e.join(w, true) }
 
-func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
+func (e *Engine) join(w run.Worker, near bool) (*Session, error) {
 	d := e.leading.Load()
 	if d == nil {
 		return nil, event.Errorf(event.CodeNotLeader, "this node does not lead")
@@ -99,7 +99,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 			return nil, err
 		}
 		if err != nil || !d.adopt(s, h, r) {
-			s.tell(workflows.Message{Revoke: &workflows.Revoke{Number: h.Number, Reason: "the run has ended, or is another worker's"}})
+			s.tell(run.Message{Revoke: &run.Revoke{Number: h.Number, Reason: "the run has ended, or is another worker's"}})
 		}
 	}
 	d.resume(s, w.Resumes, attached)
@@ -108,13 +108,13 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 }
 
 // adopt lets a worker keep a run from its previous session, unless the run has changed or another worker holds it.
-func (d *dispatcher) adopt(s *Session, h workflows.Held, r *rows.Run) bool {
+func (d *dispatcher) adopt(s *Session, h run.Held, r *rows.Run) bool {
 	// Advance counts the commits of the run's progress. The worker's count may be one behind, because it may not know
 	// yet that its last commit succeeded.
 	if r.Status != rows.StatusRunning || r.Is(rows.FlagPaused) || h.Advance != r.Advance && h.Advance+1 != r.Advance {
 		return false
 	}
-	if !slices.Contains(s.workflows, workflows.Workflow{Type: string(r.Type), Version: r.Version}) {
+	if !slices.Contains(s.workflows, run.Workflow{Type: string(r.Type), Version: r.Version}) {
 		return false // the run now needs another workflow version
 	}
 	t := d.tasks[h.Number]
@@ -133,7 +133,7 @@ func (d *dispatcher) adopt(s *Session, h workflows.Held, r *rows.Run) bool {
 }
 
 // tell queues a message for the worker.
-func (s *Session) tell(m workflows.Message) {
+func (s *Session) tell(m run.Message) {
 	s.mu.Lock()
 	s.out = append(s.out, m)
 	s.mu.Unlock()
@@ -154,7 +154,7 @@ func (s *Session) end(err error) {
 func (s *Session) Ready() <-chan struct{} { return s.ready }
 
 // Take returns the messages queued for the worker since the last call. An error means that the session has ended.
-func (s *Session) Take(spare []workflows.Message) ([]workflows.Message, error) {
+func (s *Session) Take(spare []run.Message) ([]run.Message, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := s.out
@@ -163,9 +163,9 @@ func (s *Session) Take(spare []workflows.Message) ([]workflows.Message, error) {
 }
 
 // Advanced tells the worker whether its commit of a run's progress has succeeded.
-func (s *Session) Advanced(a workflows.Advanced) {
+func (s *Session) Advanced(a run.Advanced) {
 	s.dispatcher.signalHolds.advanced(&a, s.dispatcher.node.Now())
-	s.tell(workflows.Message{Advanced: &a})
+	s.tell(run.Message{Advanced: &a})
 }
 
 // Ask sends the worker a run's pending inputs, such as signals. They include every input that the cluster had
@@ -190,7 +190,7 @@ func (s *Session) Heard(credits int) {
 }
 
 // AnswerKeepAlive sends the worker an empty message, which shows that it still reaches the leader.
-func (s *Session) AnswerKeepAlive() { s.tell(workflows.Message{}) }
+func (s *Session) AnswerKeepAlive() { s.tell(run.Message{}) }
 
 // Release returns a run from the worker to the leader.
 func (s *Session) Release(number uint64) {
@@ -216,7 +216,7 @@ func (d *dispatcher) unassign(t *task) {
 }
 
 // Answer passes the worker's answer to the caller that waits for the query.
-func (s *Session) Answer(a workflows.Answer) {
+func (s *Session) Answer(a run.Answer) {
 	d := s.dispatcher
 	d.mu.Lock()
 	defer d.mu.Unlock()

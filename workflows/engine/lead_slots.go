@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // A worker executes one step at a time in each of its slots. It holds more runs than it has slots, because most runs
@@ -57,7 +57,7 @@ func (q *queue) next(t *task) *Session {
 }
 
 // Loaded records the worker's report of how busy it is.
-func (s *Session) Loaded(l workflows.Load) {
+func (s *Session) Loaded(l run.Load) {
 	d := s.dispatcher
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -98,12 +98,12 @@ func (d *dispatcher) balance() {
 		// Ask the overloaded worker to give up at least half of its waiting steps, so that short steps do
 		// not move one at a time.
 		most := min(max(room, -from.room()/2), to.credits)
-		from.tell(workflows.Message{GiveBack: &workflows.GiveBack{Most: most, Workflows: to.workflows}})
+		from.tell(run.Message{GiveBack: &run.GiveBack{Most: most, Workflows: to.workflows}})
 		d.ticks.changed(tick) // check again, because this worker may have no run to give back
 	}
 }
 
 // sharesWorkflowWith reports whether two workers have a workflow version in common.
 func (s *Session) sharesWorkflowWith(other *Session) bool {
-	return slices.ContainsFunc(other.workflows, func(of workflows.Workflow) bool { return slices.Contains(s.workflows, of) })
+	return slices.ContainsFunc(other.workflows, func(of run.Workflow) bool { return slices.Contains(s.workflows, of) })
 }

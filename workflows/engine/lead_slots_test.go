@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // startSome starts runs one after the other, and returns how many each worker was given.
@@ -27,7 +27,7 @@ func (o *office) startSome(n int, workers ...*Session) string {
 func (o *office) joinWith(name string, slots int) *Session {
 	o.Helper()
 	s := o.join(name, 99)
-	s.Loaded(workflows.Load{Slots: slots})
+	s.Loaded(run.Load{Slots: slots})
 	return s
 }
 
@@ -39,11 +39,11 @@ func TestRunsGoToFreeSlotsFirst(t *testing.T) {
 	// Nothing waits for a slot here: code that answers signals needs none.
 	equal(t, "of ten more", o.startSome(10, a, b), "[2 8]")
 	// They were runs that need no step, but for one; the runs that a has got since count.
-	a.Loaded(workflows.Load{Slots: 1, Steps: 1, Assigned: 3})
-	b.Loaded(workflows.Load{Slots: 4, Assigned: 11})
+	a.Loaded(run.Load{Slots: 1, Steps: 1, Assigned: 3})
+	b.Loaded(run.Load{Slots: 4, Assigned: 11})
 	equal(t, "of three more", o.startSome(3, a, b), "[0 3]")
-	a.Loaded(workflows.Load{Slots: 1, Assigned: 3})
-	b.Loaded(workflows.Load{Slots: 4, Steps: 4, Assigned: 15})
+	a.Loaded(run.Load{Slots: 1, Assigned: 3})
+	b.Loaded(run.Load{Slots: 4, Steps: 4, Assigned: 15})
 	equal(t, "of one more", o.startSome(1, a, b), "[1 0]")
 	// Without credits there is nothing, whatever is free.
 	a.credits, b.credits = 0, 1
@@ -60,7 +60,7 @@ func TestRunsOfWorkersWhoseSlotsAreNotKnown(t *testing.T) {
 	o := setupOffice(t)
 	a, b := o.join("a", 99), o.joinWith("b", 4)
 	equal(t, "in turn", o.startSome(6, a, b), "[3 3]")
-	b.Loaded(workflows.Load{Slots: 4, Steps: 9, Assigned: 3})
+	b.Loaded(run.Load{Slots: 4, Steps: 9, Assigned: 3})
 	o.pass(tick)
 	equal(t, "asked back for a", o.told(a)+o.told(b), "")
 	o.join("c", 99)
@@ -82,15 +82,15 @@ func TestRunsThatWaitForASlotAreAskedBack(t *testing.T) {
 	for i := range 4 {
 		a.Release(o.run(fmt.Sprint("o-", i+1)).Number)
 	}
-	a.Loaded(workflows.Load{Slots: 1, Steps: 5, Assigned: 9})
+	a.Loaded(run.Load{Slots: 1, Steps: 5, Assigned: 9})
 	equal(t, "the other", strings.Count(o.told(b), "assign"), 4)
 	o.pass(tick)
 	equal(t, "when both are full", o.told(a)+o.told(b), "")
-	b.Loaded(workflows.Load{Slots: 2, Assigned: 4})
+	b.Loaded(run.Load{Slots: 2, Assigned: 4})
 	b.credits = 1
 	o.pass(tick)
 	equal(t, "with one credit", o.told(a), "give back 1")
-	a.Loaded(workflows.Load{Slots: 1, Steps: 1, Assigned: 9})
+	a.Loaded(run.Load{Slots: 1, Steps: 1, Assigned: 9})
 	o.pass(tick)
 	equal(t, "when nothing waits", o.told(a)+o.told(b), "")
 }

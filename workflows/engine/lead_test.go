@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 )
@@ -81,10 +81,10 @@ func (o *office) pass(d time.Duration) {
 }
 
 // join makes a worker of "order" one of the leader's.
-func (o *office) join(name string, credits int, held ...workflows.Held) *Session {
+func (o *office) join(name string, credits int, held ...run.Held) *Session {
 	o.Helper()
-	s, err := o.engine.joinCurrent(workflows.Worker{
-		Name: name, Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: credits, Held: held,
+	s, err := o.engine.joinCurrent(run.Worker{
+		Name: name, Workflows: []run.Workflow{{Type: "order", Version: 1}}, Credits: credits, Held: held,
 		Rules: replayrules.Defaults07,
 	})
 	if err != nil {
@@ -100,7 +100,7 @@ func (o *office) told(s *Session) string {
 	o.settle()
 	messages, err := s.Take(nil)
 	var parts []string
-	entries := func(list []workflows.Entry) string {
+	entries := func(list []run.Entry) string {
 		var kinds []string
 		for _, e := range list {
 			kinds = append(kinds, fmt.Sprintf("%d:%s", e.Number, e.Kind))
@@ -173,7 +173,7 @@ func TestWorkersGetWhatTheyKnow(t *testing.T) {
 	*o.now += int64(time.Second)
 	o.ring()
 	equal(t, "at its begin", o.told(a), "assign old@0 []+1")
-	if _, err := o.engine.joinCurrent(workflows.Worker{Name: "b"}); event.CodeOf(err) != event.CodeInvalid {
+	if _, err := o.engine.joinCurrent(run.Worker{Name: "b"}); event.CodeOf(err) != event.CodeInvalid {
 		t.Errorf("a worker that knows nothing: %v", err)
 	}
 }
@@ -276,7 +276,7 @@ func TestPauseDrainsAndResumeGivesOut(t *testing.T) {
 	o.Must(pauseRun("o-1", true, ""))
 	o.Must(signalRun("o-1", "s", ""))
 	equal(t, "paused", o.told(a), fmt.Sprint("drain ", number))
-	o.work("o-1", true, ownRecord(workflows.KindStepCompleted, "1"))
+	o.work("o-1", true, ownRecord(run.KindStepCompleted, "1"))
 	a.Release(number)
 	equal(t, "given back", o.told(a), "")
 	o.Must(pauseRun("o-1", false, ""))
@@ -292,7 +292,7 @@ func TestPauseDrainsAndResumeGivesOut(t *testing.T) {
 	// Of a new leader too a paused run is nobody's.
 	o.Must(pauseRun("o-1", true, ""))
 	o.elect()
-	b := o.join("b", 9, workflows.Held{Number: number, Advance: 1})
+	b := o.join("b", 9, run.Held{Number: number, Advance: 1})
 	o.pass(time.Minute / 10)
 	equal(t, "held while it is paused", o.told(b), fmt.Sprint("revoke ", number))
 }
@@ -301,14 +301,14 @@ func TestPauseDrainsAndResumeGivesOut(t *testing.T) {
 func TestLeaderAdoptsWhatWorkersHold(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
-	var held []workflows.Held
+	var held []run.Held
 	for i := range 6 {
 		id := fmt.Sprint("o-", i)
 		number := o.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		for range 3 {
-			o.work(id, true, ownRecord(workflows.KindStepCompleted, "1"))
+			o.work(id, true, ownRecord(run.KindStepCompleted, "1"))
 		}
-		held = append(held, workflows.Held{Number: number, Advance: 3})
+		held = append(held, run.Held{Number: number, Advance: 3})
 	}
 	held[1].Advance = 2 // its last advance was committed, which it does not know
 	held[2].Advance = 1
@@ -316,10 +316,10 @@ func TestLeaderAdoptsWhatWorkersHold(t *testing.T) {
 	o.Must(terminateRun("o-4", ""))
 	o.Must(signalRun("o-0", "s", ""))
 	o.elect()
-	a := o.join("a", 9, append(held[:5], workflows.Held{Number: 99})...)
+	a := o.join("a", 9, append(held[:5], run.Held{Number: 99})...)
 	equal(t, "told", o.told(a), fmt.Sprintf("revoke %d, revoke %d, revoke %d, revoke 99, entries of %d [1:signal.received]",
 		held[2].Number, held[3].Number, held[4].Number, held[0].Number))
-	b := o.join("b", 9, workflows.Held{Number: held[0].Number, Advance: 3})
+	b := o.join("b", 9, run.Held{Number: held[0].Number, Advance: 3})
 	equal(t, "another that has it", o.told(b), fmt.Sprint("revoke ", held[0].Number))
 	// The others are lost when they had their time, once, and given out then.
 	o.pass(adoptionTime - 1)
@@ -357,7 +357,7 @@ func TestWorkerThatLeaves(t *testing.T) {
 			number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 			rests := o.begin(&edriv1.StartRun{Id: "rests", Type: "order"})
 			o.told(a)
-			o.work("o-1", true, ownRecord(workflows.KindStepCompleted, "1"))
+			o.work("o-1", true, ownRecord(run.KindStepCompleted, "1"))
 			o.work("rests", false)
 			o.settle()
 			b := o.join("b", 9)
@@ -372,7 +372,7 @@ func TestWorkerThatLeaves(t *testing.T) {
 			o.Must(signalRun("rests", "s", ""))
 			equal(t, "what rested is nobody's", o.told(b), "assign rests@1 [1:signal.received]+1")
 			o.Must(signalRun("o-1", "s", ""))
-			back := o.join("a", 9, workflows.Held{Number: number, Advance: 1}, workflows.Held{Number: rests, Advance: 1})
+			back := o.join("a", 9, run.Held{Number: number, Advance: 1}, run.Held{Number: rests, Advance: 1})
 			equal(t, "back in time", o.told(back), fmt.Sprintf("revoke %d, entries of %d [1:signal.received]", rests, number))
 			back.Leave(false)
 			o.pass(adoptionTime)
@@ -426,7 +426,7 @@ func TestQueries(t *testing.T) {
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	type result struct {
 		text   string
-		failed *workflows.Error
+		failed *run.Error
 		err    error
 	}
 	ask := func(id string) chan result {
@@ -459,15 +459,15 @@ func TestQueries(t *testing.T) {
 	o.told(a)
 	c := ask("o-1")
 	equal(t, "the holder", o.told(a), "query 1 of o-1")
-	b.Answer(workflows.Answer{ID: 1, Result: []byte("not b's")})
-	a.Answer(workflows.Answer{ID: 1, Result: []byte("7")})
-	a.Answer(workflows.Answer{ID: 1, Result: []byte("8")})
+	b.Answer(run.Answer{ID: 1, Result: []byte("not b's")})
+	a.Answer(run.Answer{ID: 1, Result: []byte("7")})
+	a.Answer(run.Answer{ID: 1, Result: []byte("8")})
 	equal(t, "answer", (<-c).text, "7")
 	o.work("o-1", false, completeRecord("1"))
 	o.settle()
 	first, second := ask("o-1"), ask("o-1")
 	equal(t, "any, in turn", o.told(a)+", "+o.told(b), "query 2 of o-1, query 3 of o-1")
-	a.Answer(workflows.Answer{ID: 2, Err: &workflows.Error{Message: "no such query"}})
+	a.Answer(run.Answer{ID: 2, Err: &run.Error{Message: "no such query"}})
 	equal(t, "failure", (<-first).failed.Message, "no such query")
 	b.Leave(true)
 	equal(t, "of one that is gone", event.CodeOf((<-second).err), event.CodeUnavailable)
@@ -478,7 +478,7 @@ func TestQueries(t *testing.T) {
 	if _, _, err := o.engine.Query(t.Context(), "o-1", number, "q", nil); event.CodeOf(err) != event.CodeNotLeader {
 		t.Errorf("where none leads: %v", err)
 	}
-	if _, err := o.engine.joinCurrent(workflows.Worker{}); event.CodeOf(err) != event.CodeNotLeader {
+	if _, err := o.engine.joinCurrent(run.Worker{}); event.CodeOf(err) != event.CodeNotLeader {
 		t.Errorf("join where none leads: %v", err)
 	}
 	equal(t, "holder where none leads", o.engine.Holder(number), "")
@@ -500,7 +500,7 @@ func TestOneLeaderAfterAnother(t *testing.T) {
 	o.d.close()
 	d := o.engine.lead(o.plant)
 	o.d = d
-	if _, err := o.engine.joinCurrent(workflows.Worker{Workflows: []workflows.Workflow{{Type: "order", Version: 1}}}); event.CodeOf(err) != event.CodeUnavailable {
+	if _, err := o.engine.joinCurrent(run.Worker{Workflows: []run.Workflow{{Type: "order", Version: 1}}}); event.CodeOf(err) != event.CodeUnavailable {
 		t.Errorf("join before it has loaded: %v", err)
 	}
 	o.begin(&edriv1.StartRun{Id: "early", Type: "order"}) // in its view
@@ -522,7 +522,7 @@ func TestLateWorkerDoesNotBringAnEndedRunBack(t *testing.T) {
 	o := setupOffice(t)
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.Must(terminateRun("o-1", ""))
-	a := o.join("a", 9, workflows.Held{Number: number})
+	a := o.join("a", 9, run.Held{Number: number})
 	equal(t, "told", o.told(a), fmt.Sprint("revoke ", number))
 	equal(t, "tasks", len(o.d.tasks), 0)
 }
@@ -566,7 +566,7 @@ func TestWorkersComeAndGo(t *testing.T) {
 	}
 	for i := range runs {
 		within, cancel := context.WithTimeout(ctx, time.Minute)
-		if o, err := p.engine.Await(within, p, fmt.Sprint("o-", i), 0); err != nil || o.Status != workflows.Completed {
+		if o, err := p.engine.Await(within, p, fmt.Sprint("o-", i), 0); err != nil || o.Status != run.Completed {
 			t.Errorf("run %d: %v, %v", i, o, err)
 		}
 		cancel()
@@ -583,7 +583,7 @@ func TestWorkersComeAndGo(t *testing.T) {
 // hand is a worker that leaves, now and then with the runs that it holds, and comes back.
 func (p *plant) hand(ctx context.Context, name int) {
 	for n := name; ctx.Err() == nil; n++ {
-		s, err := p.engine.joinCurrent(workflows.Worker{Name: fmt.Sprint(name), Workflows: []workflows.Workflow{{Type: "order", Version: 1}}, Credits: 2})
+		s, err := p.engine.joinCurrent(run.Worker{Name: fmt.Sprint(name), Workflows: []run.Workflow{{Type: "order", Version: 1}}, Credits: 2})
 		if err != nil {
 			time.Sleep(time.Millisecond)
 			continue
@@ -611,9 +611,9 @@ func (p *plant) hand(ctx context.Context, name int) {
 }
 
 // finish advances a run to its end, as far as no other has.
-func (p *plant) finish(a *workflows.Assign) {
+func (p *plant) finish(a *run.Assign) {
 	for advance := a.Run.Advance + 1; advance <= 3; advance++ {
-		records := []*edriv1.RunRecord{ownRecord(workflows.KindStepCompleted, "1")}
+		records := []*edriv1.RunRecord{ownRecord(run.KindStepCompleted, "1")}
 		if advance == 3 {
 			end := completeRecord("1")
 			end.GetEnd().Insist = true
@@ -662,7 +662,7 @@ func TestWorkerLeavesAgainWhileItsLossIsNoted(t *testing.T) {
 	o.d.node = node
 	b := o.join("b", 9)
 	o.pass(adoptionTime)
-	a := o.join("a", 0, workflows.Held{Number: number, Advance: 1})
+	a := o.join("a", 0, run.Held{Number: number, Advance: 1})
 	equal(t, "adopted", o.told(a), "")
 	a.Leave(false)
 	node.pending[0]()

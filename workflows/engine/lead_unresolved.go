@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
@@ -34,7 +34,7 @@ type failureIndex struct {
 // failureGroup has the runs of one workflow that fail for the same cause and are in the same state, such as paused.
 type failureGroup struct {
 	id, workflow     string
-	state            workflows.FailureState
+	state            run.FailureState
 	cause, errorType failures.Digest
 	runs             []failedRun // sorted by run number; never empty
 	alarmed          bool
@@ -177,15 +177,15 @@ func (e *Engine) withFailureIndex(ctx context.Context, f func(*failureIndex)) (c
 // FailureList has the failures of runs that nobody has dealt with. It corresponds to edri.v1.ListFailuresResponse.
 type FailureList struct {
 	Groups    []FailureGroup
-	Counts    []workflows.FailureCount
+	Counts    []run.FailureCount
 	Complete  bool
-	Repairs   []workflows.BulkProgress
-	Forgotten []workflows.ForgottenFailures
+	Repairs   []run.BulkProgress
+	Forgotten []run.ForgottenFailures
 	// OtherErrors has a few more error messages for each element of Groups, keyed by the group's id. They differ from
 	// the message of the group's example run.
 	OtherErrors map[string][]string
 	// Steps has the steps at which the runs of each element of Groups have failed, keyed by the group's id.
-	Steps map[string][]workflows.FailedStep
+	Steps map[string][]run.FailedStep
 }
 
 // FailureGroup counts the runs that failed in the same way, and has one of them as an example.
@@ -198,7 +198,7 @@ type FailureGroup struct {
 // ListFailures returns the failures that nobody has dealt with. The last argument selects the workflows to include.
 // Only the leader can answer.
 func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows func(workflow string) bool) (list FailureList, err error) {
-	counts := map[[2]string]workflows.FailureCount{}
+	counts := map[[2]string]run.FailureCount{}
 	others := map[string][]failedRun{}
 	tally := newStepTally()
 	list.Complete, err = e.eachFailureGroup(ctx, func(g *failureGroup) {
@@ -226,7 +226,7 @@ func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows
 	for _, n := range counts {
 		list.Counts = append(list.Counts, n)
 	}
-	slices.SortFunc(list.Counts, func(a, b workflows.FailureCount) int {
+	slices.SortFunc(list.Counts, func(a, b run.FailureCount) int {
 		return cmp.Or(cmp.Compare(a.Workflow, b.Workflow), cmp.Compare(a.State, b.State))
 	})
 	slices.SortFunc(list.Groups, func(a, b FailureGroup) int {
@@ -238,7 +238,7 @@ func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows
 	}
 	v := view()
 	defer v.Close()
-	list.OtherErrors, list.Steps = map[string][]string{}, map[string][]workflows.FailedStep{}
+	list.OtherErrors, list.Steps = map[string][]string{}, map[string][]run.FailedStep{}
 	for i, g := range list.Groups {
 		list.Steps[g.ID] = tally.steps(g.ID)
 		list.OtherErrors[g.ID], err = errorsOf(v, g.ID, others[g.ID])

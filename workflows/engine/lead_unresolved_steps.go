@@ -8,7 +8,7 @@ import (
 	"unique"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/repair"
 )
 
@@ -46,7 +46,7 @@ func newStepTally() stepTally {
 
 // addGroup counts the runs of a group. The caller holds the dispatcher's lock.
 func (t stepTally) addGroup(g *failureGroup) {
-	if g.state == workflows.FailureTimedOut || g.state == workflows.FailureUnfinished {
+	if g.state == run.FailureTimedOut || g.state == run.FailureUnfinished {
 		return // No step's failure has ended these runs.
 	}
 	counts := map[knownPlace]uint64{}
@@ -87,12 +87,12 @@ func (t stepTally) read(view func() *core.View, groups []FailureGroup) map[uint6
 }
 
 // steps returns the counts of a group, the largest first.
-func (t stepTally) steps(group string) (list []workflows.FailedStep) {
+func (t stepTally) steps(group string) (list []run.FailedStep) {
 	for known, runs := range t.counts[group] {
 		place := known.Value()
-		list = append(list, workflows.FailedStep{Name: place.step, Runs: runs, Compensated: place.compensated})
+		list = append(list, run.FailedStep{Name: place.step, Runs: runs, Compensated: place.compensated})
 	}
-	slices.SortFunc(list, func(a, b workflows.FailedStep) int {
+	slices.SortFunc(list, func(a, b run.FailedStep) int {
 		if order := cmp.Or(cmp.Compare(b.Runs, a.Runs), cmp.Compare(a.Name, b.Name)); order != 0 {
 			return order
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // failAfterRequest makes a run whose request "charge" expires. The run then adds the records.
@@ -25,23 +25,23 @@ func (o *office) failAfterRequest(records ...*edriv1.RunRecord) {
 
 func TestAPreviewNamesTheRequestsThatWouldBeSentAgain(t *testing.T) {
 	t.Parallel()
-	compensated := failedRecord(workflows.ErrorTimeout, "no answer")
+	compensated := failedRecord(run.ErrorTimeout, "no answer")
 	compensated.Data = `{"compensated":true}`
-	refund := ownRecord(workflows.KindStepCompleted, `{"seq":2,"name":"refund","compensation":true}`)
+	refund := ownRecord(run.KindStepCompleted, `{"seq":2,"name":"refund","compensation":true}`)
 	for want, records := range map[string][]*edriv1.RunRecord{
-		"[{charge 1 false}]": {failedRecord(workflows.ErrorTimeout, "no answer")},
+		"[{charge 1 false}]": {failedRecord(run.ErrorTimeout, "no answer")},
 		"[{charge 1 true}]":  {refund, compensated},
 	} {
 		o := setupCutoffs(t)
 		o.failAfterRequest(records...)
-		equal(t, "steps", fmt.Sprint(o.previewBulk(workflows.BulkRepair{Workflow: "order"}).Steps), want)
+		equal(t, "steps", fmt.Sprint(o.previewBulk(run.BulkRepair{Workflow: "order"}).Steps), want)
 	}
 }
 
 func TestAFailureWithoutAMessageIsNotTheCauseOfALaterError(t *testing.T) {
 	t.Parallel()
 	o := setupCutoffs(t)
-	o.failAfterRequest(ownRecord(workflows.KindStepCompleted, `{"seq":2,"name":"invoice"}`), failedRecord("stock", "sold out"))
+	o.failAfterRequest(ownRecord(run.KindStepCompleted, `{"seq":2,"name":"invoice"}`), failedRecord("stock", "sold out"))
 	list := o.unresolved()
 	equal(t, "steps", fmt.Sprint(list.Steps[list.Groups[0].ID]), "[{ 1 false}]")
 }

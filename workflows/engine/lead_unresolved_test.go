@@ -18,7 +18,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
@@ -33,7 +33,7 @@ func setupIncidentAt(t *testing.T, level uint32) *office {
 }
 
 func failedRecord(typ, message string) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindFailed, `{}`)
+	r := ownRecord(run.KindFailed, `{}`)
 	r.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_FAILED, Error: string(history.Failure(typ, message)), Insist: true}}
 	return r
 }
@@ -108,11 +108,11 @@ func TestAStepThatKillsItsWorkerIsAnAlarmAtOnce(t *testing.T) {
 	t.Parallel()
 	o := setupIncident(t)
 	o.begin(&edriv1.StartRun{Id: "unblamed", Type: "order"})
-	o.mustStep("unblamed", failedRecord(workflows.ErrorWorkerLost, "the worker of step convert is gone"))
+	o.mustStep("unblamed", failedRecord(run.ErrorWorkerLost, "the worker of step convert is gone"))
 	o.expectAlarm()
 	o.begin(&edriv1.StartRun{Id: "huge", Type: "order"})
-	o.mustStep("huge", ownRecord(workflows.KindStepFailed, `{"seq":1,"name":"convert","error":{"type":"edri.worker_lost"},"suspect":"blamed"}`))
-	o.mustStep("huge", failedRecord(workflows.ErrorWorkerLost, "the worker of step convert is gone"))
+	o.mustStep("huge", ownRecord(run.KindStepFailed, `{"seq":1,"name":"convert","error":{"type":"edri.worker_lost"},"suspect":"blamed"}`))
+	o.mustStep("huge", failedRecord(run.ErrorWorkerLost, "the worker of step convert is gone"))
 	o.expectAlarm("The first is huge/", "step convert", "probably kills its worker")
 	o.Must(dismissRun("huge"))
 	o.expectAlarm()
@@ -122,9 +122,9 @@ func TestARunIsNotBlamedForALaterRunWithItsID(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
 	first := o.begin(&edriv1.StartRun{Id: "o", Type: "order"})
-	o.mustStep("o", failedRecord(workflows.ErrorWorkerLost, "gone"))
+	o.mustStep("o", failedRecord(run.ErrorWorkerLost, "gone"))
 	o.begin(&edriv1.StartRun{Id: "o", Type: "order"})
-	o.mustStep("o", ownRecord(workflows.KindStepFailed, `{"seq":1,"name":"convert","error":{"type":"edri.worker_lost"},"suspect":"blamed"}`))
+	o.mustStep("o", ownRecord(run.KindStepFailed, `{"seq":1,"name":"convert","error":{"type":"edri.worker_lost"},"suspect":"blamed"}`))
 	v := o.View()
 	defer v.Close()
 	if u, err := failures.UnresolvedOf(v, first); err != nil || u.Number != first || u.Blamed {
@@ -197,7 +197,7 @@ func TestAFailedChildCountsOnlyIfItsParentHasEnded(t *testing.T) {
 		o := setupOfficeAt(t, level)
 		o.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
 		for i, id := range []string{"early", "late"} {
-			r := ownRecord(workflows.KindChildStarted, `{}`)
+			r := ownRecord(run.KindChildStarted, `{}`)
 			r.Do = &edriv1.RunRecord_StartChild{StartChild: &edriv1.StartChildRun{Seq: uint64(i + 1), Start: &edriv1.StartRun{Id: id, Type: "order"}, OnClose: runop.CloseAbandon}}
 			o.mustStep("parent", r)
 		}
@@ -255,7 +255,7 @@ func (o *office) changeFailures(rt *rapid.T) {
 		func() { o.Do(o.owingAdvance(id)) },
 		func() { o.step(id, failedRecord("bank", "down")) },
 		func() { o.step(id, failRecordOf(1, 1)) },
-		func() { o.step(id, ownRecord(workflows.KindStepCompleted, `{"seq":1,"attempt":2}`)) },
+		func() { o.step(id, ownRecord(run.KindStepCompleted, `{"seq":1,"attempt":2}`)) },
 		func() {
 			o.Do(advanceRunOp(&edriv1.AdvanceRun{Id: id, Advance: r.Advance + 1, Nonce: 1, Block: &edriv1.RunBlock{Reason: "stuck"}}))
 		},

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -215,7 +215,7 @@ func (d *dispatcher) movable() []uint64 {
 }
 
 // unbegunOf returns the runs of a version that have no worker and whose code has recorded nothing, oldest first.
-func (d *dispatcher) unbegunOf(of workflows.Workflow) []uint64 {
+func (d *dispatcher) unbegunOf(of run.Workflow) []uint64 {
 	var runs []uint64
 	for number, t := range d.tasks {
 		if t.of == of && t.isMovable() {

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -26,7 +26,7 @@ type Versions struct {
 	// Versions lists the versions in use, the highest defined version and the version for new runs, newest first.
 	Versions []Version
 	// Answers has a person's answers about changed calls, oldest first.
-	Answers []workflows.ChangeAnswer
+	Answers []run.ChangeAnswer
 }
 
 // Version counts the workers and runs of one workflow version.
@@ -72,7 +72,7 @@ func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []V
 		return nil, false, err
 	}
 	found := map[string]map[uint32]*Version{}
-	get := func(of workflows.Workflow) *Version {
+	get := func(of run.Workflow) *Version {
 		versions := found[of.Type]
 		if versions == nil {
 			versions = map[uint32]*Version{}
@@ -102,8 +102,8 @@ func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []V
 		if of.Answers, err = answersOf(v, def.Name); err != nil {
 			return nil, false, err
 		}
-		get(workflows.Workflow{Type: of.Workflow, Version: def.Version})
-		get(workflows.Workflow{Type: of.Workflow, Version: of.NewRuns})
+		get(run.Workflow{Type: of.Workflow, Version: def.Version})
+		get(run.Workflow{Type: of.Workflow, Version: of.NewRuns})
 		list = append(list, of)
 	}
 	if name != "" && len(list) == 0 {
@@ -124,17 +124,17 @@ func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []V
 	return list, more, nil
 }
 
-func answersOf(v *core.View, typ []byte) (list []workflows.ChangeAnswer, _ error) {
+func answersOf(v *core.View, typ []byte) (list []run.ChangeAnswer, _ error) {
 	row, err := v.Get(rows.Table, rows.NameKey(rows.KindAnswers, typ))
 	if err != nil {
 		return nil, err
 	}
 	kept, err := rows.ParseAnswers(row)
 	for _, a := range kept {
-		answer := workflows.ChangeAnswer{Name: a.Name, Work: workflows.SameWork, Until: time.Unix(0, a.Until)}
+		answer := run.ChangeAnswer{Name: a.Name, Work: run.SameWork, Until: time.Unix(0, a.Until)}
 		switch a.SameAs {
 		case "":
-			answer.Work = workflows.OtherWork
+			answer.Work = run.OtherWork
 		case a.Name:
 		default:
 			answer.RenamedTo = a.SameAs
@@ -145,7 +145,7 @@ func answersOf(v *core.View, typ []byte) (list []workflows.ChangeAnswer, _ error
 }
 
 // countRunning counts the unfinished runs of each workflow version, and stops after maxCounted runs.
-func countRunning(v *core.View, get func(workflows.Workflow) *Version) (more bool, err error) {
+func countRunning(v *core.View, get func(run.Workflow) *Version) (more bool, err error) {
 	prefix := rows.IndexPrefix(rows.FieldStatus, rows.StatusRunning.String())
 	it := v.Scan(rows.Table, prefix, rows.KeyAfter(prefix), true)
 	defer it.Close()
@@ -157,18 +157,18 @@ func countRunning(v *core.View, get func(workflows.Workflow) *Version) (more boo
 		if err != nil {
 			return false, err
 		}
-		get(workflows.Workflow{Type: string(r.Type), Version: r.Version}).Running++
+		get(run.Workflow{Type: string(r.Type), Version: r.Version}).Running++
 	}
 	return false, it.Err()
 }
 
 // countWaiting counts the workers of each version. If countRuns is set, it also counts the runs without a worker.
-func (d *dispatcher) countWaiting(get func(workflows.Workflow) *Version, countRuns bool) {
+func (d *dispatcher) countWaiting(get func(run.Workflow) *Version, countRuns bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for typ, s := range d.versions.of {
 		for version, workers := range s.workers {
-			get(workflows.Workflow{Type: typ, Version: version}).Workers = workers
+			get(run.Workflow{Type: typ, Version: version}).Workers = workers
 		}
 	}
 	if !countRuns {
@@ -200,7 +200,7 @@ func (e *Engine) MoveRuns(ctx context.Context, typ string, from, to uint32) (mov
 	if err != nil {
 		return 0, err
 	}
-	of := workflows.Workflow{Type: typ, Version: from}
+	of := run.Workflow{Type: typ, Version: from}
 	defer d.holdOverflow(of)()
 	runs, to, err := d.toMove(of, to)
 	for rest := (rows.RunRange{From: 0, Below: math.MaxUint64}); err == nil; runs, err = d.unbegunInOverflow(of, &rest) {
@@ -233,7 +233,7 @@ func (d *dispatcher) move(ctx context.Context, runs []uint64, to uint32) (moved 
 
 // toMove returns the runs of a workflow version that can be moved to another version. It also returns that
 // target version.
-func (d *dispatcher) toMove(of workflows.Workflow, to uint32) ([]uint64, uint32, error) {
+func (d *dispatcher) toMove(of run.Workflow, to uint32) ([]uint64, uint32, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	s := d.versions.of[of.Type]

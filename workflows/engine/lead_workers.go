@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // ConnectedWorker is a worker as the leader sees it.
 type ConnectedWorker struct {
 	Name      string
 	Joined    int64 // when the worker joined, in cluster time
-	Workflows []workflows.Workflow
+	Workflows []run.Workflow
 	Runs      int    // the number of runs in the worker's memory
 	Slots     int    // how many steps the worker can execute at once; 0 if it has not said
 	SDK       string // the SDK that the worker reports; see workflows.Worker
@@ -29,7 +29,7 @@ func (e *Engine) ConnectedWorkers(hides func(workflow string) bool) (list []Conn
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for s := range d.sessions {
-		visible := slices.DeleteFunc(slices.Clone(s.workflows), func(w workflows.Workflow) bool { return hides(w.Type) })
+		visible := slices.DeleteFunc(slices.Clone(s.workflows), func(w run.Workflow) bool { return hides(w.Type) })
 		if len(visible) > 0 {
 			list = append(list, ConnectedWorker{s.name, s.joined, visible, s.countHeldLocked(visible), s.load.Slots, s.sdk})
 		}
@@ -41,7 +41,7 @@ func (e *Engine) ConnectedWorkers(hides func(workflow string) bool) (list []Conn
 }
 
 // countHeldLocked counts the worker's runs that belong to the given subset of its workflows.
-func (s *Session) countHeldLocked(of []workflows.Workflow) (runs int) {
+func (s *Session) countHeldLocked(of []run.Workflow) (runs int) {
 	if len(of) == len(s.workflows) {
 		return len(s.held)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -14,7 +14,7 @@ func TestALineageOutlivesResetsAndContinuations(t *testing.T) {
 	t.Parallel()
 	for _, level := range []uint32{feature.RunLineage - 1, feature.RunLineage} {
 		p := begunAt(t, level)
-		want := Lineage{Original: p.run("o-1").Number, Undone: []workflows.Range{{From: 4, To: 4}, {From: 4, To: 6}}}
+		want := Lineage{Original: p.run("o-1").Number, Undone: []run.Range{{From: 4, To: 4}, {From: 4, To: 6}}}
 		if level < feature.RunLineage {
 			want = Lineage{} // an earlier release could not read the row
 		}
@@ -38,7 +38,7 @@ func TestALineageOutlivesResetsAndContinuations(t *testing.T) {
 func TestTheRowOfALineageKeepsItsLayout(t *testing.T) {
 	t.Parallel()
 	const row = "\x06\x00\x00\x00\x00\x00\x00\x00\x03ann\x00\x07\x01\x04\x09\x00"
-	d := rows.Details{PausedBy: "ann", Lineage: rows.Lineage{Original: 7, Undone: []workflows.Range{{From: 4, To: 9}}}}
+	d := rows.Details{PausedBy: "ann", Lineage: rows.Lineage{Original: 7, Undone: []run.Range{{From: 4, To: 9}}}}
 	equal(t, "row", string(d.Append(nil)), row)
 	for n := 1; n <= len(row); n++ {
 		_, err := rows.ParseDetails([]byte(row[:n]))

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/listing"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -420,6 +420,6 @@ func TestListTellsDetails(t *testing.T) {
 		t.Fatalf("%d runs, %q, %v", len(page), more, err)
 	}
 	r := page[0]
-	equal(t, "status", r.Status, workflows.Completed)
+	equal(t, "status", r.Status, run.Completed)
 	equal(t, "details", fmt.Sprintf("%s %s %s", r.Memo, r.Attributes, r.Result), `{"m":1} {"total":3} "done"`)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
@@ -93,7 +93,7 @@ func TestWaitsHaveTheFirstEventBehindTheirPosition(t *testing.T) {
 			rt.Fatalf("entries: %v", err)
 		}
 		for _, e := range entries {
-			var r workflows.EventReceived
+			var r run.EventReceived
 			if err := json.Unmarshal(e.Data, &r); err != nil || got[r.Seq] != 0 {
 				rt.Fatalf("entry %s: %v, or twice", e.Data, err)
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
@@ -144,7 +144,7 @@ func TestWhatALeaderFoundHoldsOnce(t *testing.T) {
 	o.d.propose(t.Context(), found)
 	equal(t, "entries", o.run("o-1").Unread, 1)
 	o.mustStep("o-1", entryRecord(1), awaitAfter(2, "", o.start))
-	drop := ownRecord(workflows.KindEventDropped, `{"seq":2}`)
+	drop := ownRecord(run.KindEventDropped, `{"seq":2}`)
 	drop.Do = &edriv1.RunRecord_DropEvent{DropEvent: 2}
 	o.mustStep("o-1", drop)
 	equal(t, "waits that are looked for", o.count(rows.KindLook), 0)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 func TestRunOfThreeStepsTakesFourCommits(t *testing.T) {
@@ -15,11 +15,11 @@ func TestRunOfThreeStepsTakesFourCommits(t *testing.T) {
 	p := newPlant(t, &now)
 	p.define("order", 1)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Input: `{"item":"lamp"}`})
-	p.mustStep("o-1", ownRecord(workflows.KindStepCompleted, `{"seq":1}`))
-	p.mustStep("o-1", ownRecord(workflows.KindStepCompleted, `{"seq":2}`))
-	p.mustStep("o-1", ownRecord(workflows.KindStepCompleted, `{"seq":3}`), completeRecord(`"done"`))
+	p.mustStep("o-1", ownRecord(run.KindStepCompleted, `{"seq":1}`))
+	p.mustStep("o-1", ownRecord(run.KindStepCompleted, `{"seq":2}`))
+	p.mustStep("o-1", ownRecord(run.KindStepCompleted, `{"seq":3}`), completeRecord(`"done"`))
 	r := p.run("o-1")
-	equal(t, "status", r.Status, workflows.Completed)
+	equal(t, "status", r.Status, run.Completed)
 	equal(t, "history", p.history("o-1", number), "started step.completed step.completed step.completed completed")
 	equal(t, "result", string(p.detailsOf(number).Result), `"done"`)
 	equal(t, "rows", p.rows(), "i1 o1 r1 t1 x2 y1 z1")
@@ -44,7 +44,7 @@ func TestOnlyACompetingAdvanceFailsOne(t *testing.T) {
 	p.define("order", 1)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	mine := advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Number: number, Advance: 1, Nonce: 1, Busy: true,
-		Records: []*edriv1.RunRecord{ownRecord(workflows.KindStepCompleted, `{"seq":1}`)}})
+		Records: []*edriv1.RunRecord{ownRecord(run.KindStepCompleted, `{"seq":1}`)}})
 	// Entries that come meanwhile do not fail it.
 	p.Must(&edriv1.Op{Op: &edriv1.Op_SignalRun{SignalRun: &edriv1.SignalRun{Id: "o-1", Signal: &edriv1.RunSignal{Name: "paid"}}}})
 	p.Must(&edriv1.Op{Op: &edriv1.Op_CancelRun{CancelRun: &edriv1.CancelRun{Id: "o-1"}}})
@@ -53,7 +53,7 @@ func TestOnlyACompetingAdvanceFailsOne(t *testing.T) {
 	p.Must(mine)
 	equal(t, "history", p.history("o-1", 0), "started step.completed")
 	theirs := advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Number: number, Advance: 1, Nonce: 2,
-		Records: []*edriv1.RunRecord{ownRecord(workflows.KindStepCompleted, `{"seq":1}`)}})
+		Records: []*edriv1.RunRecord{ownRecord(run.KindStepCompleted, `{"seq":1}`)}})
 	equal(t, "the other's code", p.Code(theirs), "revision_conflict")
 	equal(t, "inbox", p.inbox("o-1"), `1 signal.received {"name":"paid"} | 2 cancel.requested {}`)
 	p.Reopen()
@@ -95,7 +95,7 @@ func TestTimersReachTheInboxWhenTheyAreDue(t *testing.T) {
 	now++
 	p.ring()
 	equal(t, "inbox", p.inbox("o-1"), `1 timer.fired {"seq":1}`)
-	cancel := ownRecord(workflows.KindTimerCanceled, `{"seq":2}`)
+	cancel := ownRecord(run.KindTimerCanceled, `{"seq":2}`)
 	cancel.Do = &edriv1.RunRecord_CancelTimer{CancelTimer: 2}
 	p.mustStep("o-1", entryRecord(1), cancel)
 	now += int64(2 * time.Hour)

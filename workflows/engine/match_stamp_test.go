@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
@@ -42,14 +42,14 @@ func TestAnAwaitedEventHasItsRevisionAndStamp(t *testing.T) {
 		o.ring()
 		o.looks()
 
-		var want workflows.EventReceived
+		var want run.EventReceived
 		checked := []string{ids[1], ids[len(ids)-1]}
 		if level >= feature.AwaitedStamps {
 			want.Revision, want.Stamp = read.Revision, time.Unix(0, read.Stamp)
 			checked = append(checked, ids[0]) // No leader searches at a lower level.
 		}
 		for _, id := range checked {
-			var got workflows.EventReceived
+			var got run.EventReceived
 			err := json.Unmarshal([]byte(strings.TrimPrefix(o.inbox(id), "1 event.received ")), &got)
 			if err != nil || got.Revision != want.Revision || !got.Stamp.Equal(want.Stamp) {
 				t.Errorf("level %d, run %s: got %d at %v, %v; want %d at %v", level, id, got.Revision, got.Stamp, err, want.Revision, want.Stamp)

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
@@ -97,7 +97,7 @@ func TestEventEndsAllWaitsForIt(t *testing.T) {
 		got = append(got, p.run(fmt.Sprint("o-", i)).Unread)
 	}
 	equal(t, "entries", fmt.Sprint(got), "[2 2 2 0 0]")
-	drop := ownRecord(workflows.KindEventDropped, `{"seq":1}`)
+	drop := ownRecord(run.KindEventDropped, `{"seq":1}`)
 	drop.Do = &edriv1.RunRecord_DropEvent{DropEvent: 1}
 	p.mustStep("o-3", drop)
 	p.mustStep("o-3", drop)
@@ -279,7 +279,7 @@ func TestAnAnswerWakesTheRunsThatWaitForItsEvent(t *testing.T) {
 		o.define("other", 1)
 		for _, id := range []string{"order/paid", "order/shipped", "other/paid"} {
 			workflow, typ, _ := strings.Cut(id, "/")
-			wait := ownRecord(workflows.KindEventAwaited, `{"seq":1}`)
+			wait := ownRecord(run.KindEventAwaited, `{"seq":1}`)
 			wait.Do = &edriv1.RunRecord_AwaitEvent{AwaitEvent: &edriv1.AwaitRunEvent{Seq: 1, Type: typ}}
 			o.begin(&edriv1.StartRun{Id: id, Type: workflow})
 			o.mustStep(id, wait)

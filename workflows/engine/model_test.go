@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
@@ -22,7 +22,7 @@ type model struct {
 type modelRun struct {
 	id, typ   string
 	number    uint64
-	status    workflows.Status
+	status    run.Status
 	paused    bool
 	blocked   bool // paused by its code
 	busy      bool
@@ -67,7 +67,7 @@ func (m *model) last(id string) *modelRun {
 }
 
 func (m *model) start(id, typ string, number uint64, delay, timeout int64) *modelRun {
-	r := &modelRun{id: id, typ: typ, number: number, status: workflows.Running, updates: map[string]string{}, open: map[uint64]*modelOpen{}, timeout: timeout, root: number}
+	r := &modelRun{id: id, typ: typ, number: number, status: run.Running, updates: map[string]string{}, open: map[uint64]*modelOpen{}, timeout: timeout, root: number}
 	m.runs = append(m.runs, r)
 	if delay > 0 {
 		r.delayed, r.own = true, m.now+delay
@@ -85,7 +85,7 @@ func (m *model) begin(r *modelRun) {
 }
 
 // end ends a run; next is that which goes on in its place.
-func (m *model) end(r *modelRun, s workflows.Status, next *modelRun) {
+func (m *model) end(r *modelRun, s run.Status, next *modelRun) {
 	var moved []string
 	for _, e := range r.inbox {
 		mail := strings.HasPrefix(e, "signal") || strings.HasPrefix(e, "update") || strings.HasPrefix(e, "cancel")
@@ -120,9 +120,9 @@ func (m *model) end(r *modelRun, s workflows.Status, next *modelRun) {
 	// The machine does so in the next entry.
 	for _, seq := range sortedKeys(children) {
 		switch c := children[seq]; {
-		case c.child.status != workflows.Running:
+		case c.child.status != run.Running:
 		case c.onClose == runop.CloseTerminate:
-			m.end(c.child, workflows.Terminated, nil)
+			m.end(c.child, run.Terminated, nil)
 		case c.onClose == runop.CloseCancel:
 			m.cancel(c.child)
 		}
@@ -131,7 +131,7 @@ func (m *model) end(r *modelRun, s workflows.Status, next *modelRun) {
 
 func (m *model) tellParent(r, next *modelRun) {
 	p := r.parent
-	if p == nil || p.status != workflows.Running || p.open[r.seq] == nil || p.open[r.seq].child != r {
+	if p == nil || p.status != run.Running || p.open[r.seq] == nil || p.open[r.seq].child != r {
 		return
 	}
 	if next != nil {
@@ -140,7 +140,7 @@ func (m *model) tellParent(r, next *modelRun) {
 	}
 	delete(p.open, r.seq)
 	kind := "child.failed"
-	if r.status == workflows.Completed {
+	if r.status == run.Completed {
 		kind = "child.completed"
 	}
 	p.inbox = append(p.inbox, kind)
@@ -152,7 +152,7 @@ func (m *model) retain(r *modelRun) {
 	for limit > 0 {
 		var ended []*modelRun
 		for _, other := range m.runs {
-			if other.typ == r.typ && other.status != workflows.Running {
+			if other.typ == r.typ && other.status != run.Running {
 				ended = append(ended, other)
 			}
 		}
@@ -188,7 +188,7 @@ func (m *model) madeBefore(r *modelRun) (ids []string) {
 
 func (m *model) cancel(r *modelRun) {
 	if r.delayed && m.level >= 2 {
-		m.end(r, workflows.Canceled, nil)
+		m.end(r, run.Canceled, nil)
 		return
 	}
 	if !r.canceling {
@@ -212,7 +212,7 @@ func (m *model) event(typ string) {
 func (m *model) next() (due int64) {
 	for _, r := range m.runs {
 		list := []int64{r.own}
-		if r.status != workflows.Running {
+		if r.status != run.Running {
 			list[0] = r.ended + int64(keep[r.typ].age)
 		}
 		for _, o := range r.open {
@@ -230,7 +230,7 @@ func (m *model) next() (due int64) {
 // fire applies the timers and the retention that are due now.
 func (m *model) fire() {
 	for _, r := range slices.Clone(m.runs) {
-		if r.status != workflows.Running {
+		if r.status != run.Running {
 			if r.ended+int64(keep[r.typ].age) == m.now {
 				m.forget(r)
 			}
@@ -246,7 +246,7 @@ func (m *model) fire() {
 			if r.delayed {
 				m.begin(r)
 			} else {
-				m.end(r, workflows.TimedOut, nil)
+				m.end(r, run.TimedOut, nil)
 			}
 		}
 	}
@@ -276,7 +276,7 @@ func (m *model) String() string {
 	return b.String()
 }
 
-func render(b *strings.Builder, id string, number uint64, s workflows.Status, paused, busy bool, inbox, open, updates []string) {
+func render(b *strings.Builder, id string, number uint64, s run.Status, paused, busy bool, inbox, open, updates []string) {
 	slices.Sort(inbox)
 	slices.Sort(open)
 	slices.Sort(updates)

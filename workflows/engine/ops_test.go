@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -90,43 +90,43 @@ func respondOp(request uint64, e *edriv1.CloudEvent) *edriv1.Op {
 }
 
 func requestRecord(seq uint64, e *edriv1.CloudEvent, timeout time.Duration) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindRequestSent, fmt.Sprintf(`{"seq":%d}`, seq))
+	r := ownRecord(run.KindRequestSent, fmt.Sprintf(`{"seq":%d}`, seq))
 	r.Do = &edriv1.RunRecord_SendRequest{SendRequest: &edriv1.SendRunRequest{Seq: seq, Stream: "questions", Event: e, Timeout: int64(timeout)}}
 	return r
 }
 
 func awaitRecord(seq uint64, typ, match, filter string) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindEventAwaited, fmt.Sprintf(`{"seq":%d}`, seq))
+	r := ownRecord(run.KindEventAwaited, fmt.Sprintf(`{"seq":%d}`, seq))
 	r.Do = &edriv1.RunRecord_AwaitEvent{AwaitEvent: &edriv1.AwaitRunEvent{Seq: seq, Type: typ, Match: match, Filter: filter}}
 	return r
 }
 
 func childRecord(seq uint64, s *edriv1.StartRun, onClose edriv1.StartChildRun_OnClose) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindChildStarted, fmt.Sprintf(`{"seq":%d}`, seq))
+	r := ownRecord(run.KindChildStarted, fmt.Sprintf(`{"seq":%d}`, seq))
 	r.Do = &edriv1.RunRecord_StartChild{StartChild: &edriv1.StartChildRun{Seq: seq, Start: s, OnClose: onClose}}
 	return r
 }
 
 func continueRecord(next *edriv1.StartRun, signals ...*edriv1.RunSignal) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindContinued, `{}`)
+	r := ownRecord(run.KindContinued, `{}`)
 	r.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_CONTINUED, Next: next, Signals: signals, Insist: true}}
 	return r
 }
 
 func failRecord(failure string) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindFailed, `{"error":`+failure+`}`)
+	r := ownRecord(run.KindFailed, `{"error":`+failure+`}`)
 	r.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_FAILED, Error: failure, Insist: true}}
 	return r
 }
 
 func attributesRecord(text string) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindAttributesSet, text)
+	r := ownRecord(run.KindAttributesSet, text)
 	r.Do = &edriv1.RunRecord_SetAttributes{SetAttributes: text}
 	return r
 }
 
 func finishRecord(id, result string) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindUpdateCompleted, `{"id":"`+id+`"}`)
+	r := ownRecord(run.KindUpdateCompleted, `{"id":"`+id+`"}`)
 	r.Do = &edriv1.RunRecord_FinishUpdate{FinishUpdate: &edriv1.FinishUpdate{Id: id, Result: result}}
 	return r
 }

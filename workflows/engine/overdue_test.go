@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
@@ -52,7 +52,7 @@ func TestAResetThatStaysCanceledDoesNotForgetACharge(t *testing.T) {
 	start := startChildRecord(runop.CloseCancel)
 	start.GetStartChild().Start.Id = "grandchild"
 	o.mustStep("child", start)
-	o.Must(o.owingAdvance("grandchild", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`)))
+	o.Must(o.owingAdvance("grandchild", ownRecord(run.KindStepCompleted, `{"seq":1,"name":"charge"}`)))
 	equal(t, "the refusal before the timeout", o.planReset("grandchild", 1).Refusal, nil)
 
 	o.pass(2 * time.Minute)
@@ -65,8 +65,8 @@ func TestAResetThatStaysCanceledDoesNotForgetACharge(t *testing.T) {
 func TestARefusedResetNamesAChargeBehindAHarmlessStep(t *testing.T) {
 	t.Parallel()
 	o := setupTimedFamily(t, runop.CloseCancel)
-	o.mustStep("child", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"label"}`))
-	o.Must(o.owingAdvance("child", ownRecord(workflows.KindStepCompleted, `{"seq":2,"name":"charge"}`)))
+	o.mustStep("child", ownRecord(run.KindStepCompleted, `{"seq":1,"name":"label"}`))
+	o.Must(o.owingAdvance("child", ownRecord(run.KindStepCompleted, `{"seq":2,"name":"charge"}`)))
 	o.pass(2 * time.Minute)
 	o.ring()
 	o.cancelAll("child")
@@ -81,16 +81,16 @@ func TestARefusedResetNamesAChargeBehindAHarmlessStep(t *testing.T) {
 func TestAResetThatStaysCanceledReportsOnlyForgottenWork(t *testing.T) {
 	t.Parallel()
 	o := setupTimedFamily(t, runop.CloseCancel)
-	o.mustStep("child", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`))
+	o.mustStep("child", ownRecord(run.KindStepCompleted, `{"seq":1,"name":"charge"}`))
 	o.pass(2 * time.Minute)
 	o.ring()
 	o.cancelAll("child")
 	plan := o.planReset("child", 1)
-	_, kinds := workflows.RiskRepeat.Left(plan.Risks)
-	equal(t, "the risk before the refund is registered", kinds, workflows.RiskUndone)
+	_, kinds := run.RiskRepeat.Left(plan.Risks)
+	equal(t, "the risk before the refund is registered", kinds, run.RiskUndone)
 	equal(t, "the refusal before the refund is registered", event.CodeOf(plan.Refusal), event.CodeCheckFailed)
 
-	o.Must(o.owingAdvance("child", ownRecord(workflows.KindStepFailed, `{"seq":2,"name":"refund","compensation":true}`)))
+	o.Must(o.owingAdvance("child", ownRecord(run.KindStepFailed, `{"seq":2,"name":"refund","compensation":true}`)))
 	equal(t, "the refusal to discard a failed refund", o.planReset("child", 2).Refusal, nil)
 }
 

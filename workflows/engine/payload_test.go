@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 )
 
@@ -48,9 +48,9 @@ func sizedEvent(t *testing.T, n int, id, typ, kind string) *edriv1.CloudEvent {
 // lastOf returns the kind and data of the last event of a run's history.
 func (p *plant) lastOf(id string) (kind string, data []byte) {
 	p.Helper()
-	events := p.events(workflows.HistoryStream(id))
+	events := p.events(run.HistoryStream(id))
 	e := events[len(events)-1]
-	return strings.TrimPrefix(e.Type, workflows.HistoryPrefix), e.Data
+	return strings.TrimPrefix(e.Type, run.HistoryPrefix), e.Data
 }
 
 // An awaited event may be as large as an event may be, and with the JSON around it is more
@@ -66,13 +66,13 @@ func TestAwaitedEventsAroundTheLimit(t *testing.T) {
 		position := p.Must(appendEvent(longName, sizedEvent(t, size, id, "news", ""))).GetAppended().GetPosition()
 		p.mustStep(id, entryRecord(1))
 		kind, data := p.lastOf(id)
-		var got workflows.EventReceived
-		if err := json.Unmarshal(data, &got); err != nil || kind != workflows.KindEvent {
+		var got run.EventReceived
+		if err := json.Unmarshal(data, &got); err != nil || kind != run.KindEvent {
 			t.Fatalf("%d bytes: %s, %v", size, kind, err)
 		}
 		equal(t, "where it is", fmt.Sprint(got.Position, got.Stream == longName, got.Seq), fmt.Sprint(position, true, 1))
 		if size <= limits.MaxPayload {
-			equal(t, "bytes that came", fmt.Sprint(len(got.Event), got.Error), fmt.Sprint(size, (*workflows.Error)(nil)))
+			equal(t, "bytes that came", fmt.Sprint(len(got.Event), got.Error), fmt.Sprint(size, (*run.Error)(nil)))
 			continue
 		}
 		if got.Event != nil || got.Error == nil {
@@ -108,8 +108,8 @@ func TestResponsesAroundTheLimit(t *testing.T) {
 		r := p.Must(respondOp(p.request(number, 1), answer)).GetResponded()
 		p.mustStep(id, entryRecord(1))
 		kind, data := p.lastOf(id)
-		var got workflows.ResponseReceived
-		if err := json.Unmarshal(data, &got); err != nil || kind != workflows.KindResponse {
+		var got run.ResponseReceived
+		if err := json.Unmarshal(data, &got); err != nil || kind != run.KindResponse {
 			t.Fatalf("%d bytes: %s, %v, %v", size, kind, err, r)
 		}
 		e, err := event.DecodeJSON(got.Response)
@@ -160,7 +160,7 @@ func TestResultsAroundTheLimit(t *testing.T) {
 		parent, child := fmt.Sprint("p-", i), fmt.Sprint("c-", i)
 		p.begin(&edriv1.StartRun{Id: parent, Type: "order"})
 		p.mustStep(parent, childRecord(1, &edriv1.StartRun{Id: child, Type: "order"}, 0))
-		step := ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":`+string(event.AppendQuoted(nil, longName))+`,"attempt":1000,"result":`+jsonText(size)+`}`)
+		step := ownRecord(run.KindStepCompleted, `{"seq":1,"name":`+string(event.AppendQuoted(nil, longName))+`,"attempt":1000,"result":`+jsonText(size)+`}`)
 		p.mustStep(child, step)
 		if size > limits.MaxPayload {
 			end := completeRecord("1")
@@ -171,8 +171,8 @@ func TestResultsAroundTheLimit(t *testing.T) {
 		p.mustStep(child, completeRecord(jsonText(size)))
 		p.mustStep(parent, entryRecord(1))
 		kind, data := p.lastOf(parent)
-		var got workflows.ChildEnded
-		if err := json.Unmarshal(data, &got); err != nil || kind != workflows.KindChildCompleted {
+		var got run.ChildEnded
+		if err := json.Unmarshal(data, &got); err != nil || kind != run.KindChildCompleted {
 			t.Fatalf("%d bytes: %s, %v", size, kind, err)
 		}
 		equal(t, "bytes that came", len(got.Result), size)

@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -147,9 +147,9 @@ func (g *play) step() {
 		g.m.event(typ)
 	case r == nil || what == 3 || what == 4:
 		g.start(id)
-	case r.status != workflows.Running && what < 15:
+	case r.status != run.Running && what < 15:
 		g.afterEnd(r)
-	case r.status != workflows.Running:
+	case r.status != run.Running:
 		g.start(id)
 	case what < 17:
 		g.client(r, what)
@@ -190,20 +190,20 @@ func (g *play) start(id string) {
 	result := g.p.Do(startRunOp(s))
 	r := g.m.last(id)
 	switch {
-	case r != nil && r.status == workflows.Running && s.Conflict == edriv1.StartRun_FAIL,
-		r != nil && r.status != workflows.Running && (s.Reuse == edriv1.StartRun_NEVER || s.Reuse == edriv1.StartRun_IF_FAILED && r.status == workflows.Completed):
+	case r != nil && r.status == run.Running && s.Conflict == edriv1.StartRun_FAIL,
+		r != nil && r.status != run.Running && (s.Reuse == edriv1.StartRun_NEVER || s.Reuse == edriv1.StartRun_IF_FAILED && r.status == run.Completed):
 		if got := result.GetError().GetCode(); got != "exists" {
 			g.Fatalf("start: %q", got)
 		}
 		return
 	case result.Error != nil:
 		g.Fatalf("start: %v", result.Error)
-	case r != nil && r.status == workflows.Running && s.Conflict == edriv1.StartRun_USE:
+	case r != nil && r.status == run.Running && s.Conflict == edriv1.StartRun_USE:
 	default:
 		before := r
 		number := result.Results[0].GetRunStarted().GetNumber()
-		if before != nil && before.status == workflows.Running {
-			g.m.end(before, workflows.Terminated, nil)
+		if before != nil && before.status == run.Running {
+			g.m.end(before, run.Terminated, nil)
 		}
 		r = g.m.start(id, s.Type, number, s.Delay, s.Timeout)
 	}
@@ -238,7 +238,7 @@ func (g *play) reset(r *modelRun) {
 	}
 	number := g.p.Must(op).GetRunStarted().GetNumber()
 	var own *modelOpen
-	if p := r.parent; p != nil && p.status == workflows.Running && p.open[r.seq] != nil && p.open[r.seq].child == r {
+	if p := r.parent; p != nil && p.status == run.Running && p.open[r.seq] != nil && p.open[r.seq].child == r {
 		own = p.open[r.seq]
 	}
 	parent, seq, timeout, root, from := r.parent, r.seq, r.timeout, r.root, r.from
@@ -250,8 +250,8 @@ func (g *play) reset(r *modelRun) {
 	if own != nil {
 		own.child = next
 	}
-	if r.status == workflows.Running {
-		g.m.end(r, workflows.Terminated, nil)
+	if r.status == run.Running {
+		g.m.end(r, run.Terminated, nil)
 	}
 	*next = *g.m.start(r.id, r.typ, number, delay, timeout)
 	g.m.runs[len(g.m.runs)-1] = next
@@ -296,7 +296,7 @@ func (g *play) client(r *modelRun, what int) {
 		r.paused, r.blocked = false, false
 	case 15:
 		g.p.Must(terminateRun(r.id, "why"))
-		g.m.end(r, workflows.Terminated, nil)
+		g.m.end(r, run.Terminated, nil)
 	case 16:
 		g.reset(r)
 	}
@@ -352,7 +352,7 @@ func (g *play) advance(r *modelRun) {
 			r.ahead++
 		}
 	default:
-		add(ownRecord(workflows.KindStepCompleted, "1"))
+		add(ownRecord(run.KindStepCompleted, "1"))
 	}
 	g.p.Must(advanceRunOp(a))
 	for seq, o := range r.open { // children that were started have a number now
@@ -368,12 +368,12 @@ func (g *play) advance(r *modelRun) {
 	slices.SortFunc(g.m.runs, byNumber)
 	switch end {
 	case 0, 1:
-		g.m.end(r, workflows.Completed, nil)
+		g.m.end(r, run.Completed, nil)
 	case 2:
 		next := g.m.start(r.id, r.typ, g.p.run(r.id).Number, 0, r.timeout)
 		next.inbox = slices.Repeat([]string{"signal.received"}, r.ahead)
 		slices.SortFunc(g.m.runs, byNumber) // which was taken when the first signals went ahead
-		g.m.end(r, workflows.Continued, next)
+		g.m.end(r, run.Continued, next)
 	case 3:
 		r.paused, r.blocked = true, true
 	}
@@ -402,8 +402,8 @@ func (g *play) do(r *modelRun, add func(...*edriv1.RunRecord)) {
 		id := g.name()
 		if made := g.m.madeBefore(r); len(made) > 0 && rapid.Bool().Draw(g.T, "again") {
 			id = rapid.SampledFrom(made).Draw(g.T, "child")
-			if c := g.m.last(id); c.status == workflows.Running {
-				g.m.end(c, workflows.Terminated, nil)
+			if c := g.m.last(id); c.status == run.Running {
+				g.m.end(c, run.Terminated, nil)
 			}
 		}
 		onClose := rapid.IntRange(0, 2).Draw(g.T, "on close")
@@ -429,14 +429,14 @@ func (g *play) drop(r *modelRun, add func(...*edriv1.RunRecord)) {
 	record := &edriv1.RunRecord{Time: start2026, Data: "1"}
 	switch o := r.open[seq]; o.kind {
 	case rows.KindTimer:
-		record.Kind, record.Do = workflows.KindTimerCanceled, &edriv1.RunRecord_CancelTimer{CancelTimer: seq}
+		record.Kind, record.Do = run.KindTimerCanceled, &edriv1.RunRecord_CancelTimer{CancelTimer: seq}
 	case rows.KindRequest:
-		record.Kind, record.Do = workflows.KindRequestDropped, &edriv1.RunRecord_DropRequest{DropRequest: seq}
+		record.Kind, record.Do = run.KindRequestDropped, &edriv1.RunRecord_DropRequest{DropRequest: seq}
 	case rows.KindAwait:
-		record.Kind, record.Do = workflows.KindEventDropped, &edriv1.RunRecord_DropEvent{DropEvent: seq}
+		record.Kind, record.Do = run.KindEventDropped, &edriv1.RunRecord_DropEvent{DropEvent: seq}
 	default:
 		if o.child != nil { // else it is started by the same advance
-			record.Kind, record.Do = workflows.KindChildCanceled, &edriv1.RunRecord_CancelChild{CancelChild: &edriv1.CancelChildRun{Seq: seq}}
+			record.Kind, record.Do = run.KindChildCanceled, &edriv1.RunRecord_CancelChild{CancelChild: &edriv1.CancelChildRun{Seq: seq}}
 			add(record)
 			g.m.cancel(o.child)
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/repair"
 )
 
@@ -57,7 +57,7 @@ type ResetInfo struct {
 	Through event.Revision // the last revision of the run's history
 	// Signals has the signals in the history after the target revision, including unhandled signals. It is empty if
 	// the reset drops signals.
-	Signals []workflows.Signal
+	Signals []run.Signal
 	// Children has the completion events of child runs that completed although their parent was canceled. It is set
 	// only for a reset to just before the cancellation. These children are not started again.
 	Children []string

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 )
 
 // These public types are copied field by field from internal types, so the compiler does not notice a missing field.
 func TestPublicCopiesHaveEveryField(t *testing.T) {
 	failure := failures.Unresolved{
-		ID: "a", Number: 1, Workflow: "order", State: workflows.FailurePaused, Error: "declined", Step: "charge",
+		ID: "a", Number: 1, Workflow: "order", State: run.FailurePaused, Error: "declined", Step: "charge",
 		Unfinished: "refund", Time: 2, ErrorType: "CardError", Blamed: true, OnlyInterrupted: true,
 	}
 	public := publicFailure(failure)

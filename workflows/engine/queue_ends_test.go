@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/queues"
 )
 
@@ -44,7 +44,7 @@ func TestOnlyTheEndOfARunWithAPermitFreesOne(t *testing.T) {
 	p.Reopen()
 	*now += int64(time.Minute)
 	p.ring()
-	equal(t, "a-8", p.run("a-8").Status, workflows.TimedOut)
+	equal(t, "a-8", p.run("a-8").Status, run.TimedOut)
 	p.wantGoing("a-7 a-10")
 	p.wantUse(2, 1)
 }
@@ -74,15 +74,15 @@ func TestTheEndOfAParentFreesThePermitsOfItsChildren(t *testing.T) {
 
 func TestAScheduleCountsAWaitingRunAsOpen(t *testing.T) {
 	for overlap, want := range map[edriv1.ScheduleSpec_Overlap]struct {
-		first   workflows.Status
+		first   run.Status
 		waiting uint64
 		runs    uint64
 	}{
-		edriv1.ScheduleSpec_SKIP:         {workflows.Running, 1, 1},
-		edriv1.ScheduleSpec_BUFFER_ONE:   {workflows.Running, 1, 2},
-		edriv1.ScheduleSpec_BUFFER_ALL:   {workflows.Running, 1, 3},
-		edriv1.ScheduleSpec_CANCEL_OTHER: {workflows.Canceled, 1, 1},
-		edriv1.ScheduleSpec_ALLOW:        {workflows.Running, 3, 3},
+		edriv1.ScheduleSpec_SKIP:         {run.Running, 1, 1},
+		edriv1.ScheduleSpec_BUFFER_ONE:   {run.Running, 1, 2},
+		edriv1.ScheduleSpec_BUFFER_ALL:   {run.Running, 1, 3},
+		edriv1.ScheduleSpec_CANCEL_OTHER: {run.Canceled, 1, 1},
+		edriv1.ScheduleSpec_ALLOW:        {run.Running, 3, 3},
 	} {
 		t.Run(overlap.String(), func(t *testing.T) {
 			p, _ := queued(t, &queueLimits{AtOnce: n32(1)})
@@ -113,7 +113,7 @@ func TestEachWayToStartKeepsThePriority(t *testing.T) {
 	p.scheduled(edriv1.ScheduleSpec_SKIP, importOf("scheduled", 1))()
 	p.begin(&edriv1.StartRun{Id: "o", Type: "order", Priority: 1})
 	p.mustStep("o", continuesRecord())
-	spawn := ownRecord(workflows.KindRunStarted, `{"seq":2}`)
+	spawn := ownRecord(run.KindRunStarted, `{"seq":2}`)
 	spawn.Do = &edriv1.RunRecord_Send{Send: &edriv1.RunSend{Seq: 2, Op: &edriv1.RunSend_StartRun{StartRun: importOf("spawned", 0)}}}
 	p.mustStep("o", childRecord(1, importOf("child", 0), 0), spawn)
 	p.begin(importOf("reset", 1))

@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
@@ -101,7 +101,7 @@ func (m *queueModel) start() {
 // work advances a run as a worker may.
 func (m *queueModel) work() {
 	r, ok := m.some()
-	if !ok || r.Status != workflows.Running || r.Paused || r.Queued || slices.ContainsFunc(m.detailsOf(r.Number).Open, func(o Open) bool { return o.Kind == OpenDelay }) {
+	if !ok || r.Status != run.Running || r.Paused || r.Queued || slices.ContainsFunc(m.detailsOf(r.Number).Open, func(o Open) bool { return o.Kind == OpenDelay }) {
 		return
 	}
 	a := &edriv1.AdvanceRun{Id: r.ID, Number: r.Number, Advance: r.Advance + 1, Nonce: r.Advance + 1, Busy: true}
@@ -109,7 +109,7 @@ func (m *queueModel) work() {
 	entries, _ := rows.EntriesOf(v, r.Number, r.Entry+1)
 	v.Close()
 	for _, e := range entries {
-		if a.Records = append(a.Records, entryRecord(e.Number)); e.Kind == workflows.KindPermitGranted && m.upTo(5) == 5 {
+		if a.Records = append(a.Records, entryRecord(e.Number)); e.Kind == run.KindPermitGranted && m.upTo(5) == 5 {
 			a.Records[len(a.Records)-1].Reject = `{"type":"edri.timeout"}`
 		}
 	}
@@ -125,7 +125,7 @@ func (m *queueModel) work() {
 		m.seq++
 		a.Records = append(a.Records, askRecord(m.seq, &edriv1.DeclaredQueue{Name: "imports"}, modelKeys[m.upTo(2)], m.upTo(3)))
 	default:
-		a.Records = append(a.Records, ownRecord(workflows.KindStepCompleted, fmt.Sprintf(`{"seq":%d}`, recent)))
+		a.Records = append(a.Records, ownRecord(run.KindStepCompleted, fmt.Sprintf(`{"seq":%d}`, recent)))
 	}
 	m.Must(advanceRunOp(a))
 }

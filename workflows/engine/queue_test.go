@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/queues"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -101,7 +101,7 @@ func (p *plant) order(n int) string {
 	return strings.Join(ids, " ")
 }
 
-func (p *plant) queue(name string) workflows.QueueStatus {
+func (p *plant) queue(name string) run.QueueStatus {
 	p.Helper()
 	v := p.Core.View()
 	defer v.Close()
@@ -141,13 +141,13 @@ func deleteQueueOf(name string) *edriv1.Op {
 }
 
 func askRecord(seq uint64, queue *edriv1.DeclaredQueue, key string, priority int) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindPermitAsked, fmt.Sprintf(`{"seq":%d}`, seq))
+	r := ownRecord(run.KindPermitAsked, fmt.Sprintf(`{"seq":%d}`, seq))
 	r.Do = &edriv1.RunRecord_AskPermit{AskPermit: &edriv1.AskPermit{Seq: seq, Queue: queue, Key: key, Priority: uint32(priority)}}
 	return r
 }
 
 func continuesRecord() *edriv1.RunRecord {
-	r := ownRecord(workflows.KindContinued, `{}`)
+	r := ownRecord(run.KindContinued, `{}`)
 	r.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_CONTINUED, Next: &edriv1.StartRun{}, Insist: true}}
 	return r
 }
@@ -254,7 +254,7 @@ func TestAChainKeepsItsPermitAndAWaitingRunItsPlace(t *testing.T) {
 	p.resetTo(&edriv1.ResetRun{Id: "a-1", Revision: uint64(p.run("a-1").History[0].From)})
 	p.resetTo(&edriv1.ResetRun{Id: "a-2", Revision: 1})
 	p.Must(cancelRunOp("a-3", ""))
-	equal(t, "a canceled waiter", p.run("a-3").Status, workflows.Canceled)
+	equal(t, "a canceled waiter", p.run("a-3").Status, run.Canceled)
 	p.Must(signalRun("a-4", "kept", "1"))
 	p.wantGoing("a-1")
 	*now += int64(time.Hour)
@@ -324,7 +324,7 @@ func TestAFullQueueRefusesOnlyNewWork(t *testing.T) {
 	p.begin(&edriv1.StartRun{Id: "o", Type: "order"})
 	again.Conflict = edriv1.StartRun_TERMINATE
 	p.mustStep("o", childRecord(1, again, 0), askRecord(2, &edriv1.DeclaredQueue{Name: "imports"}, "", 0))
-	if got := p.inbox("o"); strings.Count(got, workflows.ErrorQuota) != 2 || p.run("a-2").Status != workflows.Running {
+	if got := p.inbox("o"); strings.Count(got, run.ErrorQuota) != 2 || p.run("a-2").Status != run.Running {
 		t.Errorf("a-2 is %s, and the parent's inbox has %s", p.run("a-2").Status, got)
 	}
 }
@@ -335,7 +335,7 @@ func TestWorkIsRefusedInAQueueWhosePermitAnAncestorHolds(t *testing.T) {
 	p.mustStep("a-1", childRecord(1, &edriv1.StartRun{Id: "between", Type: "order"}, 0))
 	p.mustStep("between", childRecord(1, importOf("b-1", 0), 0), askRecord(2, &edriv1.DeclaredQueue{Name: "imports"}, "", 0),
 		askRecord(3, &edriv1.DeclaredQueue{Name: "bank"}, "", 0))
-	if got := p.inbox("between"); strings.Count(got, workflows.ErrorInvalid) != 2 || !strings.Contains(got, "3 permit.granted") {
+	if got := p.inbox("between"); strings.Count(got, run.ErrorInvalid) != 2 || !strings.Contains(got, "3 permit.granted") {
 		t.Errorf("the inbox has %s", got)
 	}
 	v := p.Core.View()

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -49,10 +49,10 @@ func signalledPlant(t *testing.T) (*plant, *int64, uint64) {
 	p.define("order", 1)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Attributes: `{"total":3}`, Memo: `{"m":1}`})
 	p.Must(signalRunOp("o-1", "first", "1"))
-	p.mustStep("o-1", entryRecord(1), ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"a","attempt":1}`), timerRecord(2, time.Hour)) // 2 to 4
+	p.mustStep("o-1", entryRecord(1), ownRecord(run.KindStepCompleted, `{"seq":1,"name":"a","attempt":1}`), timerRecord(2, time.Hour)) // 2 to 4
 	p.Must(signalRunOp("o-1", "second", ""))
 	p.Must(&edriv1.Op{Op: &edriv1.Op_UpdateRun{UpdateRun: &edriv1.UpdateRun{Id: "o-1", UpdateId: "u", Name: "add"}}})
-	p.mustStep("o-1", entryRecord(2), ownRecord(workflows.KindStepCompleted, `{"seq":3,"name":"b","attempt":1}`)) // 5, 6
+	p.mustStep("o-1", entryRecord(2), ownRecord(run.KindStepCompleted, `{"seq":3,"name":"b","attempt":1}`)) // 5, 6
 	p.Must(signalRunOp("o-1", "third", `{"a":1}`))
 	return p, now, number
 }
@@ -67,21 +67,21 @@ func TestResetTakesTheBeginningAndSignalsAgain(t *testing.T) {
 	next := r.Results[0].GetRunStarted().GetNumber()
 	equal(t, "history", p.history("o-1", next), "started signal.received step.completed timer.set reset")
 	equal(t, "inbox", p.inbox("o-1"), `1 signal.received {"name":"second"} | 2 signal.received {"name":"third","input":{"a":1}}`)
-	run := p.run("o-1")
-	equal(t, "run", fmt.Sprint(run.Number, run.Status, run.Busy, run.Events, run.First, run.Advance, run.Entry, run.Open), fmt.Sprint(next, workflows.Running, true, 5, number, 0, 0, 0))
+	found := p.run("o-1")
+	equal(t, "run", fmt.Sprint(found.Number, found.Status, found.Busy, found.Events, found.First, found.Advance, found.Entry, found.Open), fmt.Sprint(next, run.Running, true, 5, number, 0, 0, 0))
 	d := p.detailsOf(next)
 	equal(t, "details", fmt.Sprintf("%s %s %d", d.Memo, d.Attributes, len(d.Open)), `{"m":1} {"total":3} 0`)
 	old := p.runOf("o-1", number)
-	equal(t, "the run before", fmt.Sprint(old.Status, old.Next), fmt.Sprint(workflows.Terminated, next))
+	equal(t, "the run before", fmt.Sprint(old.Status, old.Next), fmt.Sprint(run.Terminated, next))
 	equal(t, "its history", p.history("o-1", number), "started signal.received step.completed timer.set signal.received step.completed terminated unhandled unhandled")
 	events := p.events("run/o-1")
 	for _, e := range events {
-		if e.Type == workflows.HistoryPrefix+workflows.KindReset {
+		if e.Type == run.HistoryPrefix+run.KindReset {
 			equal(t, "reset", string(e.Data), fmt.Sprintf(`{"from":"%d","revision":4,"reason":"again"}`, number))
 		}
 	}
 	// It goes on, and can be reset itself, over the parts of its history.
-	p.mustStep("o-1", entryRecord(1), entryRecord(2), ownRecord(workflows.KindStepCompleted, `{"seq":3,"name":"b","attempt":1}`))
+	p.mustStep("o-1", entryRecord(1), entryRecord(2), ownRecord(run.KindStepCompleted, `{"seq":3,"name":"b","attempt":1}`))
 	r = p.resetTo(&edriv1.ResetRun{Id: "o-1", Revision: uint64(p.run("o-1").History[1].To) - 1})
 	if r.Error != nil {
 		t.Fatal(r.Error)
@@ -105,7 +105,7 @@ func TestResetOfAnEndedRunTakesWhatWasUnhandled(t *testing.T) {
 	}
 	equal(t, "history", p.history("o-1", 0), "started reset")
 	equal(t, "inbox", p.inbox("o-1"), `1 signal.received {"name":"first","input":1} | 2 signal.received {"name":"second"} | 3 signal.received {"name":"third","input":{"a":1}}`)
-	equal(t, "status of the run before", p.runOf("o-1", number).Status, workflows.Completed)
+	equal(t, "status of the run before", p.runOf("o-1", number).Status, run.Completed)
 }
 
 func TestResetCanDropSignals(t *testing.T) {
@@ -136,7 +136,7 @@ func TestResetIsRefused(t *testing.T) {
 	stale := &edriv1.ResetRun{Id: "o-1", Number: number, Revision: 4, Through: uint64(p.run("o-1").History[0].To)}
 	p.mustStep("o-1", entryRecord(3))
 	equal(t, "stale", p.Code(resetRunOp(stale)), "revision_conflict")
-	equal(t, "status", p.run("o-1").Status, workflows.Running)
+	equal(t, "status", p.run("o-1").Status, run.Running)
 	// Unconsumed entries are there to be taken.
 	stale.Through = uint64(p.run("o-1").History[0].To)
 	p.Must(signalRunOp("o-1", "late", ""))
@@ -266,8 +266,8 @@ func TestARunThatWasResetStartsItsChildrenAgain(t *testing.T) {
 		p.mustStep("p", child(1, "running"), child(2, "ended"), child(3, "others"))
 		equal(t, "inbox", p.inbox("p"), `1 child.failed {"seq":3,"status":"failed","error":{"type":"edri.exists","message":"run others/`+
 			fmt.Sprint(p.run("others").Number)+` is under way"}}`)
-		equal(t, "started again", p.run("running").Status, workflows.Running)
-		equal(t, "started again", p.run("ended").Status, workflows.Running)
+		equal(t, "started again", p.run("running").Status, run.Running)
+		equal(t, "started again", p.run("ended").Status, run.Running)
 		v := p.Core.View()
 		was, err := rows.FindRun(v, rows.Target{ID: []byte("running"), Number: before})
 		v.Close()
@@ -336,8 +336,8 @@ func TestResetChildOfAnEndedParentIsNotClosed(t *testing.T) {
 	p.check1(t)
 	p.ring()
 	p.check1(t)
-	equal(t, "the one that had ended", p.run("ended").Status, workflows.Running)
-	equal(t, "the one that had not", p.run("running").Status, workflows.Terminated)
+	equal(t, "the one that had ended", p.run("ended").Status, run.Running)
+	equal(t, "the one that had not", p.run("running").Status, run.Terminated)
 }
 
 // Only the children of the run that is reset are started again in their places: those of

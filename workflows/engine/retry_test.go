@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rights"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -21,13 +21,13 @@ import (
 // failByStep ends a run by the failure of its step number 2.
 func (p *plant) failByStep(id string) {
 	p.Helper()
-	p.mustStep(id, ownRecord(workflows.KindStepFailed, `{"seq":2,"name":"mail","asked":2,"error":{"type":"down"}}`), failRecord(`{"type":"down"}`))
+	p.mustStep(id, ownRecord(run.KindStepFailed, `{"seq":2,"name":"mail","asked":2,"error":{"type":"down"}}`), failRecord(`{"type":"down"}`))
 }
 
 // plannedRetry returns the operation that a node would propose.
 func (p *plant) plannedRetry(id string) *edriv1.Op {
 	p.Helper()
-	plan, err := new(Engine).PlanRetry(context.Background(), p.Core.View, Retry{Run: id, Accept: workflows.RiskDecided})
+	plan, err := new(Engine).PlanRetry(context.Background(), p.Core.View, Retry{Run: id, Accept: run.RiskDecided})
 	if err != nil {
 		p.Fatalf("plan the retry: %v", err)
 	}
@@ -100,7 +100,7 @@ func FuzzRetryPlansAreDecodedOrRefused(f *testing.F) {
 	child := &runop.Reset{Target: rows.Target{ID: []byte("c"), Number: 2}, Revision: 1, Through: 2, Retry: new(runop.RetryPlan)}
 	f.Add((&runop.Reset{Target: rows.Target{ID: []byte("r"), Number: 1}, Revision: 1, Through: 2, Retry: &runop.RetryPlan{
 		Work:    []runop.KeptWork{{Seq: 1, Mode: runop.KeptAsIs, Child: 2, Retry: child}},
-		Entries: []rows.Entry{{Kind: []byte(workflows.KindTimerFired), Data: history.SeqData(2)}},
+		Entries: []rows.Entry{{Kind: []byte(run.KindTimerFired), Data: history.SeqData(2)}},
 	}}).Encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
 		o, err := runop.DecodeReset(b)
@@ -136,7 +136,7 @@ func TestARetryNeedsARightToAChildOnlyToGiveItData(t *testing.T) {
 		return last.Name + " or denied"
 	}
 	equal(t, "to go on", needs("c"), "report or not_found")
-	equal(t, "with a result", needs("c", rows.Entry{Kind: []byte(workflows.KindStepResolved)}), "payout or denied")
+	equal(t, "with a result", needs("c", rows.Entry{Kind: []byte(run.KindStepResolved)}), "payout or denied")
 	equal(t, "for another run", needs("stranger"), "payout or not_found")
 }
 
@@ -159,7 +159,7 @@ func TestTheChildOfARunWhoseIDStartedAgainMayBeReplaced(t *testing.T) {
 	risks := func() string {
 		plan, err := new(Engine).PlanRetry(t.Context(), o.Core.View, Retry{Run: "child"})
 		equal(t, "the error", err, nil)
-		_, kinds := workflows.Risks(0).Left(plan.Risks)
+		_, kinds := run.Risks(0).Left(plan.Risks)
 		return kinds.String()
 	}
 	equal(t, "the risks", risks(), "")
@@ -171,8 +171,8 @@ func TestAResetDoesNotKeepTheMarkerOfACleanup(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
 	o.begin(&edriv1.StartRun{Id: "r", Type: "order"})
-	o.mustStep("r", ownRecord(workflows.KindStepFailed, `{"seq":1,"name":"mail","asked":1,"error":{"type":"down"}}`),
-		ownRecord(workflows.KindVersionMarked, `{"change":"edri.cleanup","version":1}`), failRecord(`{"type":"down"}`))
+	o.mustStep("r", ownRecord(run.KindStepFailed, `{"seq":1,"name":"mail","asked":1,"error":{"type":"down"}}`),
+		ownRecord(run.KindVersionMarked, `{"change":"edri.cleanup","version":1}`), failRecord(`{"type":"down"}`))
 	plan := o.planReset("r", 3)
 	body, err := plan.Op()
 	m := new(edriv1.ResetRun)

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -24,8 +25,8 @@ func (c *census) runEvents() {
 			c.Fatalf("%v", err)
 		}
 		before, known := last[change.Run.Number]
-		begins := change.Kind == workflows.KindStarted || change.Kind == workflows.KindReset
-		if c.runs[change.Run.Number] != nil && (begins == known || known && before.Status != workflows.Running) {
+		begins := change.Kind == run.KindStarted || change.Kind == run.KindReset
+		if c.runs[change.Run.Number] != nil && (begins == known || known && before.Status != run.Running) {
 			c.Errorf("run %v has the event %q after %q", change.Run, change.Kind, before.Kind)
 		}
 		last[change.Run.Number] = change

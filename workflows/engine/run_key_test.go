@@ -10,13 +10,13 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 )
 
 // startKey returns the key in the first event of an id's stream; empty: it has none.
 func (p *plant) startKey(id string) string {
-	return string(jsonread.Member(p.events(workflows.HistoryStream(id))[0].Data, "key").Raw)
+	return string(jsonread.Member(p.events(run.HistoryStream(id))[0].Data, "key").Raw)
 }
 
 func TestInvalidCausesAndHashesAreRefused(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/core/coretest"
 	"github.com/edri-io/edri/core/machinetest"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -38,12 +38,12 @@ func TestScheduleStartsRunsOneAfterTheOther(t *testing.T) {
 	trigger := p.scheduled(edriv1.ScheduleSpec_SKIP, &edriv1.StartRun{Type: "report", Input: `{"of":"orders"}`})
 	first := trigger()
 	id := "nightly/" + first.Id
-	equal(t, "status", p.run(id).Status, workflows.Running)
+	equal(t, "status", p.run(id).Status, run.Running)
 	equal(t, "position", first.Position, uint64(p.events("run/" + id)[0].Position))
 	equal(t, "reason while it runs", trigger().Reason, "overlap")
 
 	// A chain that continues as new is one run.
-	next := ownRecord(workflows.KindContinued, `{}`)
+	next := ownRecord(run.KindContinued, `{}`)
 	next.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_CONTINUED, Next: &edriv1.StartRun{Input: "1"}}}
 	p.mustStep(id, next)
 	equal(t, "reason while the next of its chain runs", trigger().Reason, "overlap")
@@ -62,7 +62,7 @@ func TestScheduledRunWaitsForTheOneBefore(t *testing.T) {
 	equal(t, "the second", trigger().Reason, "buffered")
 	p.Must(&edriv1.Op{Op: &edriv1.Op_TerminateRun{TerminateRun: &edriv1.TerminateRun{Id: "report"}}})
 	two := p.run("report")
-	if two.Number == one || two.Status != workflows.Running {
+	if two.Number == one || two.Status != run.Running {
 		t.Errorf("after the end of run %d there is %+v", one, two)
 	}
 	// A reset is not the end.
@@ -70,10 +70,10 @@ func TestScheduledRunWaitsForTheOneBefore(t *testing.T) {
 	end := uint64(two.History[0].To)
 	p.Must(&edriv1.Op{Op: &edriv1.Op_ResetRun{ResetRun: &edriv1.ResetRun{Id: "report", Revision: end, DropSignals: true}}})
 	three := p.run("report")
-	equal(t, "status after the reset", three.Status, workflows.Running)
+	equal(t, "status after the reset", three.Status, run.Running)
 	equal(t, "the fourth", trigger().Reason, "buffer is full")
 	p.Must(&edriv1.Op{Op: &edriv1.Op_TerminateRun{TerminateRun: &edriv1.TerminateRun{Id: "report"}}})
-	if four := p.run("report"); four.Number == three.Number || four.Status != workflows.Running {
+	if four := p.run("report"); four.Number == three.Number || four.Status != run.Running {
 		t.Errorf("after the end of run %d there is %+v", three.Number, four)
 	}
 }
@@ -151,7 +151,7 @@ func TestScheduledRunWaitsForTheCanceledOne(t *testing.T) {
 			equal(t, "inbox of the first", p.inbox(first), `1 cancel.requested {"reason":"another run of the schedule takes its place"}`)
 			p.Reopen()
 			p.mustStep(first, entryRecord(1), completeRecord("1"))
-			if next := p.run(last); next.Number == before || next.Status != workflows.Running {
+			if next := p.run(last); next.Number == before || next.Status != run.Running {
 				t.Errorf("after the end of run %d there is %+v", before, next)
 			}
 			equal(t, "told of the other", len(p.events("schedule/nightly")), 1)

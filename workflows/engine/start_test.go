@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/attr"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -69,7 +69,7 @@ func TestStartMeetsTheRunsOfItsID(t *testing.T) {
 			}
 			equal(t, "result", got, test.want)
 			if before != 0 && test.want == "new" && (test.before == "running" || test.before == "delayed") {
-				equal(t, "the run before", p.runOf("o-1", before).Status, workflows.Terminated)
+				equal(t, "the run before", p.runOf("o-1", before).Status, run.Terminated)
 			}
 		})
 	}
@@ -137,11 +137,11 @@ func TestDelayedRunBeginsAtItsTime(t *testing.T) {
 	equal(t, "rows when it begins", p.rows(), "b1 e1 i1 m1 r1 t1 x2")
 	*now += int64(time.Hour) - 1
 	p.ring()
-	equal(t, "status", p.run("o-1").Status, workflows.Running)
+	equal(t, "status", p.run("o-1").Status, run.Running)
 	p.Reopen()
 	*now++
 	p.ring()
-	equal(t, "status at the timeout", p.run("o-1").Status, workflows.TimedOut)
+	equal(t, "status at the timeout", p.run("o-1").Status, run.TimedOut)
 	equal(t, "failure", string(p.detailsOf(number).Failure), `{"type":"edri.timeout","message":"the run took longer than it may"}`)
 	equal(t, "history", p.history("o-1", number), "started timed_out unhandled")
 }

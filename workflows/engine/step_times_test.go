@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
@@ -21,12 +21,12 @@ func TestTheLeaderTimesStepsByTheirRecords(t *testing.T) {
 	const timed = `{"name":"\"started\":\"","started":"1970-01-01T00:00:08.5Z","result":{"started":"1970-01-01T00:00:01Z"}}`
 	var r *runop.Record
 	for _, c := range []struct{ kind, data, want string }{
-		{workflows.KindStepCompleted, `{"seq":1}`, "false -1ns"},
-		{workflows.KindStepCompleted, `{"started":"soon"}`, "false -1ns"},
-		{workflows.KindStepCompleted, `{"started":"0001-01-01T00:00:00Z"}`, "false -1ns"},
-		{workflows.KindStepCompleted, `{"started":"1970-01-01T00:00:11Z"}`, "false 0s"},
-		{workflows.KindStepCompleted, timed, "false 1.5s"},
-		{workflows.KindStepFailed, timed, "true 1.5s"},
+		{run.KindStepCompleted, `{"seq":1}`, "false -1ns"},
+		{run.KindStepCompleted, `{"started":"soon"}`, "false -1ns"},
+		{run.KindStepCompleted, `{"started":"0001-01-01T00:00:00Z"}`, "false -1ns"},
+		{run.KindStepCompleted, `{"started":"1970-01-01T00:00:11Z"}`, "false 0s"},
+		{run.KindStepCompleted, timed, "false 1.5s"},
+		{run.KindStepFailed, timed, "true 1.5s"},
 	} {
 		r, took = &runop.Record{Kind: []byte(c.kind), Data: []byte(c.data), Time: int64(10 * time.Second)}, -1
 		o.engine.applier.Meter.TimeStep(r)

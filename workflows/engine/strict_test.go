@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // advance is an advance of a run, the next one, which a test may change.
@@ -32,10 +32,10 @@ func TestAStrictAdvanceHasSeenAllSignals(t *testing.T) {
 	equal(t, "with nothing there", strict(timerRecord(1, time.Second)), "")
 	*now += int64(time.Second)
 	p.ring()
-	equal(t, "with a timer that fired", strict(ownRecord(workflows.KindVersionMarked, `{}`)), "")
+	equal(t, "with a timer that fired", strict(ownRecord(run.KindVersionMarked, `{}`)), "")
 	p.Must(signalRun("o-1", "s", ""))
 	history := p.history("o-1", 0)
-	equal(t, "with a signal", strict(ownRecord(workflows.KindVersionMarked, `{}`)), "check_failed")
+	equal(t, "with a signal", strict(ownRecord(run.KindVersionMarked, `{}`)), "check_failed")
 	equal(t, "history", p.history("o-1", 0), history)
 	equal(t, "consumed", strict(entryRecord(1), entryRecord(2)), "")
 	p.Must(signalRun("o-1", "s", ""))
@@ -118,8 +118,8 @@ func TestSignalsWaitWhileARunLooksAgain(t *testing.T) {
 	start := &edriv1.StartRun{Id: "o-1", Type: "order", Conflict: edriv1.StartRun_USE, Signal: signal.Signal}
 	equal(t, "at first", held(ops.SignalRun, signal), false)
 	refused := event.Errorf(event.CodeCheckFailed, "a signal has come")
-	refused.Stream = workflows.HistoryStream("o-1")
-	look := func() { a.Advanced(workflows.Advanced{Number: number, Advance: 1, Err: refused}) }
+	refused.Stream = run.HistoryStream("o-1")
+	look := func() { a.Advanced(run.Advanced{Number: number, Advance: 1, Err: refused}) }
 	look()
 	equal(t, "a signal", held(ops.SignalRun, signal), true)
 	equal(t, "an update", held(ops.UpdateRun, &edriv1.UpdateRun{Id: "o-1", UpdateId: "u", Name: "u"}), true)
@@ -127,7 +127,7 @@ func TestSignalsWaitWhileARunLooksAgain(t *testing.T) {
 	equal(t, "a start", held(ops.StartRun, &edriv1.StartRun{Id: "o-1", Type: "order"}), false)
 	equal(t, "a cancel", held(ops.CancelRun, &edriv1.CancelRun{Id: "o-1"}), false)
 	equal(t, "another run's", held(ops.SignalRun, &edriv1.SignalRun{Id: "o-2", Signal: signal.Signal}), false)
-	a.Advanced(workflows.Advanced{Number: number, Advance: 1})
+	a.Advanced(run.Advanced{Number: number, Advance: 1})
 	equal(t, "after the look", held(ops.SignalRun, signal), false)
 	look()
 	*o.now += int64(holdTime)

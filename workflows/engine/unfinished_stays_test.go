@@ -11,9 +11,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // failRefund makes a run "ann" whose refund has failed. Revision 2 is its charge, and revision 3 the failure of its
@@ -24,9 +24,9 @@ func (o *office) failRefund() {
 	o.Must(advanceRunOp(&edriv1.AdvanceRun{
 		Id: "ann", Advance: 1, Nonce: 1, Rules: replayrules.Defaults07,
 		Records: []*edriv1.RunRecord{
-			ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`),
-			ownRecord(workflows.KindStepFailed, `{"seq":2,"name":"ship",`+down+`}`),
-			ownRecord(workflows.KindStepFailed, `{"seq":3,"name":"refund","compensation":true,`+down+`}`),
+			ownRecord(run.KindStepCompleted, `{"seq":1,"name":"charge"}`),
+			ownRecord(run.KindStepFailed, `{"seq":2,"name":"ship",`+down+`}`),
+			ownRecord(run.KindStepFailed, `{"seq":3,"name":"refund","compensation":true,`+down+`}`),
 			failedRecord("down", "no truck"),
 		},
 		Unfinished: []*edriv1.UnfinishedWork{{Kind: unfinished.CompensationFailed, Name: "refund", Count: 1}},
@@ -44,7 +44,7 @@ func (o *office) succeeds(err error) {
 func (o *office) resetAsPlanned(id string, to event.Revision) {
 	o.Helper()
 	v := o.View()
-	plan, err := Reset{Run: id, Revision: to, Accept: workflows.AllRisks}.Plan(v)
+	plan, err := Reset{Run: id, Revision: to, Accept: run.AllRisks}.Plan(v)
 	v.Close()
 	o.succeeds(err)
 	body, err := plan.Op()
@@ -77,7 +77,7 @@ func TestAResetOfAnOpenRunLeavesItsCompensationsListed(t *testing.T) {
 	t.Parallel()
 	o := setupOfficeAt(t, feature.UnfinishedStays)
 	o.begin(&edriv1.StartRun{Id: "ann", Type: "order"})
-	o.Must(o.owingAdvance("ann", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"book"}`), ownRecord(workflows.KindStepCompleted, `{"seq":2,"name":"charge"}`)))
+	o.Must(o.owingAdvance("ann", ownRecord(run.KindStepCompleted, `{"seq":1,"name":"book"}`), ownRecord(run.KindStepCompleted, `{"seq":2,"name":"charge"}`)))
 	o.resetAsPlanned("ann", 2)
 	o.mustStep("ann", completeRecord("1"))
 	o.expectCounts("[{order unfinished 1 0}]")

@@ -8,11 +8,11 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 func (c *census) unfinished(r *rows.Run) {
@@ -53,7 +53,7 @@ func (o *office) beginFamily(onClose edriv1.StartChildRun_OnClose) {
 }
 
 func startChildRecord(onClose edriv1.StartChildRun_OnClose) *edriv1.RunRecord {
-	r := ownRecord(workflows.KindChildStarted, `{}`)
+	r := ownRecord(run.KindChildStarted, `{}`)
 	r.Do = &edriv1.RunRecord_StartChild{StartChild: &edriv1.StartChildRun{Seq: 1, Start: &edriv1.StartRun{Id: "child", Type: "order"}, OnClose: onClose}}
 	return r
 }
@@ -121,7 +121,7 @@ func TestAResetThatKeepsTheChargeTakesItsRefundAlong(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
 	o.begin(&edriv1.StartRun{Id: "ann", Type: "order"})
-	o.Must(o.owingAdvance("ann", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`)))
+	o.Must(o.owingAdvance("ann", ownRecord(run.KindStepCompleted, `{"seq":1,"name":"charge"}`)))
 	o.Must(resetRun("ann", 0, 2))
 	o.expectCounts("[]")
 	o.Must(terminateRun("ann", "before its first advance"))
@@ -196,7 +196,7 @@ func TestAStartWithTheCauseOfACompensatedRunIsWarnedAndListed(t *testing.T) {
 	o.mustStep("o", end)
 	equal(t, "with another cause", warning("o", "invoice-8"), "")
 	equal(t, "after a compensation", warning("again", "invoice-7"), failures.CompensatedWarning)
-	done := ownRecord(workflows.KindCompleted, `{}`)
+	done := ownRecord(run.KindCompleted, `{}`)
 	done.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_COMPLETED}}
 	o.mustStep("again", done)
 	equal(t, "unresolved", o.found("unresolved = true"), "again")

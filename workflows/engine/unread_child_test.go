@@ -5,9 +5,9 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 func TestARepairKeepsAnUnreadFailureUntilTheWorkSucceeds(t *testing.T) {
@@ -96,9 +96,9 @@ func unreadPayout() *edriv1.UnfinishedWork {
 
 func (o *office) endChild(status edriv1.RunStatus, rules uint32, left ...*edriv1.UnfinishedWork) {
 	o.Helper()
-	end := ownRecord(workflows.KindCompleted, `{}`)
+	end := ownRecord(run.KindCompleted, `{}`)
 	if status == edriv1.RunStatus_CANCELED {
-		end.Kind = workflows.KindCanceled
+		end.Kind = run.KindCanceled
 	}
 	end.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: status}}
 	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "child", Advance: 1, Nonce: 1, Rules: rules, Records: []*edriv1.RunRecord{end}, Unfinished: left}))

@@ -6,10 +6,10 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 func TestASignalThatNoRunWillReadIsReported(t *testing.T) {
@@ -141,8 +141,8 @@ func TestTheUnreadSignalOfAStartIsPassedOnOrListed(t *testing.T) {
 			o.begin(c.start)
 			end := completeRecord("1")
 			if c.end == edriv1.RunStatus_CANCELED {
-				end = failedRecord(workflows.ErrorCanceled, "canceled")
-				end.Kind, end.GetEnd().Status = workflows.KindCanceled, c.end
+				end = failedRecord(run.ErrorCanceled, "canceled")
+				end.Kind, end.GetEnd().Status = run.KindCanceled, c.end
 			}
 			o.Must(advanceRunOp(&edriv1.AdvanceRun{
 				Id: "o-1", Advance: 1, Nonce: 1, Unreceived: 1, Unread: []*edriv1.UnreadSignals{{Name: "edit", Count: 1}},

@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -166,7 +166,7 @@ func TestUpdatesOfEarlierRunsAreCounted(t *testing.T) {
 	before("none")
 	p.Must(terminateRun("few", ""))
 	before("few")
-	equal(t, "status", p.run("few").Status, workflows.Terminated)
+	equal(t, "status", p.run("few").Status, run.Terminated)
 	p.Must(terminateRun("many", ""))
 	p.mustStep("none", completeRecord("1"))
 	*now += int64(runop.DefaultRetention)

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
@@ -29,10 +29,10 @@ func setupVersions(t *testing.T) *office {
 }
 
 // serve makes a worker of some versions of "order" one of the leader's.
-func (o *office) serve(version uint32, held ...workflows.Held) *Session {
+func (o *office) serve(version uint32, held ...run.Held) *Session {
 	o.Helper()
-	s, err := o.engine.joinCurrent(workflows.Worker{
-		Name: fmt.Sprint("v", version), Workflows: []workflows.Workflow{{Type: "order", Version: version}}, Credits: 9, Held: held,
+	s, err := o.engine.joinCurrent(run.Worker{
+		Name: fmt.Sprint("v", version), Workflows: []run.Workflow{{Type: "order", Version: version}}, Credits: 9, Held: held,
 	})
 	if err != nil {
 		o.Fatalf("join: %v", err)
@@ -103,7 +103,7 @@ func TestTheFirstDefinitionIsNotWaitedForLongerThanOthers(t *testing.T) {
 	o.define("parcel", 2)
 	o.begin(&edriv1.StartRun{Id: "p", Type: "parcel"})
 	o.pass(time.Minute)
-	one, err := o.engine.joinCurrent(workflows.Worker{Name: "v1", Workflows: []workflows.Workflow{{Type: "parcel", Version: 1}}, Credits: 9})
+	one, err := o.engine.joinCurrent(run.Worker{Name: "v1", Workflows: []run.Workflow{{Type: "parcel", Version: 1}}, Credits: 9})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestRunsThatWaitForAWithdrawnVersionGoOnWithAnother(t *testing.T) {
 	one, two := o.serve(1), o.serve(2)
 	o.begin(&edriv1.StartRun{Id: "begun", Type: "order"})
 	o.told(two)
-	o.work("begun", true, ownRecord(workflows.KindStepCompleted, "1"))
+	o.work("begun", true, ownRecord(run.KindStepCompleted, "1"))
 	two.Leave(true)
 	equal(t, "free", o.started("free"), 2)
 	o.begin(&edriv1.StartRun{Id: "asked", Type: "order", Version: 2})
@@ -207,7 +207,7 @@ func TestRunWhoseCodeWasCalledStaysWithItsVersion(t *testing.T) {
 		t.Fatalf("%d runs are moved: %v", moved, err)
 	}
 	equal(t, "then", o.told(one), "assign called@0 [1:worker.lost]+0")
-	late := o.serve(2, workflows.Held{Number: number})
+	late := o.serve(2, run.Held{Number: number})
 	equal(t, "its worker of before", o.told(late), fmt.Sprint("revoke ", number))
 	equal(t, "its advance", o.Code(advanceRunOp(&edriv1.AdvanceRun{
 		Id: "called", Number: number, Advance: 1, Nonce: 7, Rules: 2, Version: 2, Records: []*edriv1.RunRecord{completeRecord("2")},
@@ -243,7 +243,7 @@ func TestMoveRuns(t *testing.T) {
 	}
 	o.settle()
 	o.pass(adoptionTime)
-	o.work("o-0", true, ownRecord(workflows.KindStepCompleted, "1"))
+	o.work("o-0", true, ownRecord(run.KindStepCompleted, "1"))
 	o.settle()
 	for _, c := range []struct {
 		typ      string

@@ -7,8 +7,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/attr"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
@@ -20,8 +20,8 @@ import (
 
 // Run describes a run as it is stored in the replicated state.
 type Run struct {
-	workflows.Run
-	Status         workflows.Status
+	run.Run
+	Status         run.Status
 	Paused, Busy   bool
 	Queued         bool  // the run waits until its queue's limits let it start
 	HashedIDs      bool  // the run's effect ids are hashes, not counters
@@ -49,7 +49,7 @@ type Details struct {
 	// UnreadSignals counts, for each signal name, the signals in the history that the run's code has not read.
 	UnreadSignals map[string]uint64
 	// Unfinished is the work that the run has left undone, or would leave undone if it ended now.
-	Unfinished []workflows.Unfinished
+	Unfinished []run.Unfinished
 	Lineage    Lineage
 }
 
@@ -84,8 +84,8 @@ type Open struct {
 }
 
 // stateOf converts a run's row to the form that is sent to workers.
-func stateOf(r *rows.Run) workflows.Run {
-	return workflows.Run{
+func stateOf(r *rows.Run) run.Run {
+	return run.Run{
 		ID: string(r.ID), Number: r.Number, Type: string(r.Type), Version: r.Version,
 		Advance: r.Advance, Entry: r.Read, History: withSearchStart(r.History, r.Pin), Ended: r.Status != rows.StatusRunning,
 		Correlation: string(r.Correlated()), Rules: r.Rules(),
@@ -94,7 +94,7 @@ func stateOf(r *rows.Run) workflows.Run {
 
 // withSearchStart tells readers of a run's history where in the journal to start looking for its events. It sets the
 // given position in each range of revisions.
-func withSearchStart(history []workflows.Range, first event.Position) []workflows.Range {
+func withSearchStart(history []run.Range, first event.Position) []run.Range {
 	for i := range history {
 		history[i].Since = first
 	}
@@ -270,7 +270,7 @@ type Lineage struct {
 	Original uint64
 	// Undone has the revisions of the run's history stream that a reset or retry has discarded, or that belong to
 	// unrelated runs with the same id.
-	Undone []workflows.Range
+	Undone []run.Range
 }
 
 // LineageOf returns a run's Lineage, which says what earlier retries and resets have discarded.

@@ -2,7 +2,7 @@ package engine
 
 import (
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 )
 
@@ -29,7 +29,7 @@ type Unresolved struct {
 	ID       string
 	Number   uint64
 	Workflow string
-	State    workflows.FailureState
+	State    run.FailureState
 	Error    string // the error message, cut after 300 bytes
 	Step     string // the name of the failing step, if the run has not ended
 	// Unfinished describes the work that an ended run has left undone.

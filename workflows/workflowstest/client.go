@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/workflows"
-	"github.com/edri-io/edri/workflows/wire"
 )
 
 var _ workflows.Client = (*Cluster)(nil)
@@ -26,7 +26,7 @@ func (c *Cluster) StartRun(ctx context.Context, s workflows.Start) (run workflow
 			return workflows.RunID{ID: s.ID}, false, err
 		}
 	}
-	m, err := wire.StartMessage(s)
+	m, err := runwire.StartMessage(s)
 	if err != nil {
 		return workflows.RunID{ID: s.ID}, false, err
 	}
@@ -43,7 +43,7 @@ func (c *Cluster) WaitRun(ctx context.Context, run workflows.RunID) (workflows.R
 	if err != nil {
 		return workflows.RunOutcome{}, err
 	}
-	failure, err := wire.ParseError(string(o.Failure))
+	failure, err := runwire.ParseError(string(o.Failure))
 	return workflows.RunOutcome{
 		Run: workflows.RunID{ID: run.ID, Number: o.Number}, Status: o.Status, Result: o.Result, Err: failure,
 	}, err
@@ -51,7 +51,7 @@ func (c *Cluster) WaitRun(ctx context.Context, run workflows.RunID) (workflows.R
 
 // AnswerChanges says how runs treat unfinished calls that new code changes, like the method of package client.
 func (c *Cluster) AnswerChanges(ctx context.Context, workflow string, deployWithin time.Duration, answers ...workflows.ChangeAnswer) error {
-	_, err := c.execute(ctx, ops.AnswerChanges, wire.AnswersMessage(workflow, deployWithin, answers))
+	_, err := c.execute(ctx, ops.AnswerChanges, runwire.AnswersMessage(workflow, deployWithin, answers))
 	return err
 }
 
@@ -60,7 +60,7 @@ func (c *Cluster) SignalRun(ctx context.Context, run workflows.RunID, s workflow
 	if err := lossless.Refusal(s.Input); err != nil {
 		return err
 	}
-	_, err := c.execute(ctx, ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: wire.SignalMessage(&s), Follow: run.Number != 0})
+	_, err := c.execute(ctx, ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: runwire.SignalMessage(&s), Follow: run.Number != 0})
 	return err
 }
 
@@ -91,7 +91,7 @@ func (c *Cluster) UpdateRun(ctx context.Context, run workflows.RunID, id, name s
 	if err != nil {
 		return nil, err
 	}
-	failure, err := wire.ParseError(string(text))
+	failure, err := runwire.ParseError(string(text))
 	if err == nil && failure != nil {
 		return nil, failure
 	}

@@ -14,12 +14,13 @@ import (
 	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/server/machines"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 	"github.com/edri-io/edri/workflows/internal/hooks"
-	"github.com/edri-io/edri/workflows/wire"
 )
 
 var _ workflows.Cluster = (*Cluster)(nil)
@@ -44,7 +45,7 @@ type Cluster struct {
 	leader   *engine.Leader
 	alarm    *time.Timer // fires when the leader's loops have work again
 	sessions []*workerSession
-	onAdv    func(*workflows.Advance) Fate
+	onAdv    func(*run.Advance) Fate
 	onLoss   func()            // stops the worker that Test has started; may be nil
 	lastID   uint64            // the number in the last generated run ID
 	advanced map[uint64]uint64 // the number of each run's last commit of progress
@@ -99,7 +100,7 @@ func (c *Cluster) leadLocked() {
 
 // Define registers a workflow's definition.
 func (c *Cluster) Define(ctx context.Context, d workflows.Definition) error {
-	m, err := wire.DefinitionMessage(d)
+	m, err := runwire.DefinitionMessage(d)
 	if err != nil {
 		return err
 	}

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
-	"github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 // Fate says which failure a test injects into an advance, which is one commit of a run's progress.
@@ -21,14 +21,14 @@ type Fate struct {
 
 // OnAdvance makes f decide which failure to inject into each advance (a commit of a run's progress). f is
 // called with the cluster locked.
-func (c *Cluster) OnAdvance(f func(*workflows.Advance) Fate) {
+func (c *Cluster) OnAdvance(f func(*Advance) Fate) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.onAdv = f
 }
 
 // advanceLocked commits a run's progress and answers the worker, with any failure that OnAdvance injects.
-func (c *Cluster) advanceLocked(s *workerSession, a *workflows.Advance) {
+func (c *Cluster) advanceLocked(s *workerSession, a *run.Advance) {
 	var fate Fate
 	if c.onAdv != nil {
 		fate = c.onAdv(a)
@@ -37,12 +37,12 @@ func (c *Cluster) advanceLocked(s *workerSession, a *workflows.Advance) {
 		c.loseAllLocked()
 		return
 	}
-	told := workflows.Advanced{Number: a.Number, Advance: a.Advance, Err: fate.Refuse}
+	told := run.Advanced{Number: a.Number, Advance: a.Advance, Err: fate.Refuse}
 	if told.Err == nil {
 		told = c.commitAdvanceLocked(a)
 	}
 	if fate.LoseAnswer {
-		told = workflows.Advanced{Number: a.Number, Advance: a.Advance, Err: event.Errorf(event.CodeOutcomeUnknown, "the answer is lost")}
+		told = run.Advanced{Number: a.Number, Advance: a.Advance, Err: event.Errorf(event.CodeOutcomeUnknown, "the answer is lost")}
 	}
 	if fate.LoseAfter {
 		c.loseAllLocked()
@@ -52,16 +52,16 @@ func (c *Cluster) advanceLocked(s *workerSession, a *workflows.Advance) {
 }
 
 // commitAdvanceLocked encodes and commits a run's progress in the same way as a real client and node do.
-func (c *Cluster) commitAdvanceLocked(a *workflows.Advance) workflows.Advanced {
-	told := workflows.Advanced{Number: a.Number, Advance: a.Advance}
-	b, err := wire.EncodeAdvance(a)
+func (c *Cluster) commitAdvanceLocked(a *run.Advance) run.Advanced {
+	told := run.Advanced{Number: a.Number, Advance: a.Advance}
+	b, err := runwire.EncodeAdvance(a)
 	if err != nil { // return the same error as package client
 		if !errors.As(err, &told.Err) {
 			told.Err = event.Errorf(event.CodeInvalid, "%v", err)
 		}
 		return told
 	}
-	commit, _, err := wire.AdvanceCommit(b)
+	commit, _, err := runwire.AdvanceCommit(b)
 	if err != nil {
 		told.Err = event.Errorf(event.CodeInvalid, "%v", err)
 		return told
@@ -69,20 +69,23 @@ func (c *Cluster) commitAdvanceLocked(a *workflows.Advance) workflows.Advanced {
 	c.makeBucketsLocked(&a.Effects)
 	for i := range a.Records {
 		switch do := a.Records[i].Do.(type) {
-		case workflows.SetAttributes:
+		case run.SetAttributes:
 			c.keepValuesLocked(do.Attributes)
-		case workflows.StartChild:
+		case run.StartChild:
 			c.keepValuesLocked(do.Start.Attributes)
-		case workflows.Send:
+		case run.Send:
 			if do.Start != nil {
 				c.keepValuesLocked(do.Start.Attributes)
 			}
 		}
 	}
 	result, refused := c.commitLocked(commit)
-	wire.SetOutcome(&told, result, refused)
+	runwire.SetOutcome(&told, result, refused)
 	if told.Err == nil {
 		c.advanced[a.Number] = max(c.advanced[a.Number], a.Advance) // the commit may have been sent twice
 	}
 	return told
 }
+
+// Advance is one commit of a run's progress, as OnAdvance shows it.
+type Advance = run.Advance

@@ -10,12 +10,13 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	intwire "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 // Handler answers the requests of a type. An error becomes an error response (RFC 9457) with status 500.
@@ -181,7 +182,7 @@ func (c *Cluster) Recorded(number uint64) []event.Recorded {
 func (c *Cluster) lastPause(r *engine.Run) *workflows.Block {
 	history := c.Recorded(r.Number)
 	for _, e := range slices.Backward(history) {
-		var n workflows.Note
+		var n run.Note
 		if e.Type == workflows.HistoryPrefix+workflows.KindPaused && json.Unmarshal(e.Data, &n) == nil {
 			return &workflows.Block{Reason: n.Reason, Details: n.Details}
 		}

@@ -10,9 +10,9 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/kv"
-	"github.com/edri-io/edri/workflows/wire"
 )
 
 // CreateBucket makes a bucket. From the first call on, changes of keys in buckets that do not exist fail,
@@ -42,7 +42,7 @@ func (c *Cluster) makeBucketsLocked(e *managers.Effects) {
 		if _, err := kv.BucketOf(v, name); event.CodeOf(err) != event.CodeNotFound {
 			continue
 		}
-		if op, err := wire.EncodeOp(ops.CreateBucket, newBucket(name)); err == nil {
+		if op, err := runwire.EncodeOp(ops.CreateBucket, newBucket(name)); err == nil {
 			_, _ = c.commitLocked(op) // if this fails, the effects are refused with their own error
 		}
 	}

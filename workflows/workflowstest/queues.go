@@ -5,20 +5,20 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	"github.com/edri-io/edri/workflows/wire"
 )
 
 // SetQueue creates a queue or changes its limits, like the method of package client.
 func (c *Cluster) SetQueue(ctx context.Context, name string, limits workflows.Limits) error {
-	_, err := c.execute(ctx, ops.SetQueue, &edriv1.SetQueue{Name: name, Limits: wire.LimitsMessage(limits)})
+	_, err := c.execute(ctx, ops.SetQueue, &edriv1.SetQueue{Name: name, Limits: runwire.LimitsMessage(limits)})
 	return err
 }
 
 // DeclareQueue applies the limits that the code gives a queue, like the method of package client.
 func (c *Cluster) DeclareQueue(ctx context.Context, q *workflows.Queue) error {
-	_, err := c.execute(ctx, ops.DeclareQueue, &edriv1.DeclaredQueue{Name: q.Name(), Limits: wire.LimitsMessage(q.Limits())})
+	_, err := c.execute(ctx, ops.DeclareQueue, &edriv1.DeclaredQueue{Name: q.Name(), Limits: runwire.LimitsMessage(q.Limits())})
 	return err
 }
 

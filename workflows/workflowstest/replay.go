@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -19,7 +20,7 @@ func (c *Cluster) histories() (all [][]event.Recorded) {
 	for _, r := range c.list() {
 		runs = append(runs, r.Run.Run)
 	}
-	slices.SortFunc(runs, func(a, b workflows.Run) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortFunc(runs, func(a, b run.Run) int { return cmp.Compare(a.Number, b.Number) })
 	for _, r := range runs {
 		history, err := c.history(r.ID, r.History)
 		if err != nil {
@@ -59,7 +60,7 @@ func codeOf(history []event.Recorded, flows []workflows.Defined) workflows.Defin
 		Name() string
 		Version() uint32
 	}
-	var began workflows.Started
+	var began run.Started
 	_ = json.Unmarshal(history[0].Data, &began) // the cluster writes only valid JSON
 	for _, code := range flows {
 		if n, ok := code.(named); ok && n.Name() == began.Type && n.Version() == began.Version {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -19,7 +19,7 @@ type workerSession struct {
 }
 
 // Work begins a session, which lasts until ctx ends.
-func (c *Cluster) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+func (c *Cluster) Work(ctx context.Context, w run.Worker) (run.Session, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	joined, err := c.engine.JoinNear(w)
@@ -37,7 +37,7 @@ func (c *Cluster) Work(ctx context.Context, w workflows.Worker) (workflows.Sessi
 func (s *workerSession) Nearby() {}
 
 // Receive returns the next messages.
-func (s *workerSession) Receive() ([]workflows.Message, error) {
+func (s *workerSession) Receive() ([]run.Message, error) {
 	for {
 		messages, err := s.Take(nil)
 		if len(messages) > 0 {
@@ -58,7 +58,7 @@ func (s *workerSession) Receive() ([]workflows.Message, error) {
 }
 
 // Send handles a worker's reply.
-func (s *workerSession) Send(r workflows.Reply) {
+func (s *workerSession) Send(r run.Reply) {
 	c := s.c
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	"github.com/edri-io/edri/workflows/wire"
 )
 
 // Result is the current or final state of a run.
@@ -40,7 +40,7 @@ func (c *Cluster) look(run workflows.RunID) (Result, error) {
 	if r.Paused {
 		result.Blocked = c.lastPause(&r)
 	}
-	result.Err, err = wire.ParseError(string(d.Failure))
+	result.Err, err = runwire.ParseError(string(d.Failure))
 	return result, err
 }
 
@@ -54,7 +54,7 @@ func (c *Cluster) Wait(ctx context.Context, id string) (Result, error) {
 	r, err := c.look(workflows.RunID{ID: id, Number: ended.Number})
 	if event.CodeOf(err) == event.CodeNotFound {
 		r = Result{Number: ended.Number, Status: ended.Status, Result: ended.Result}
-		r.Err, err = wire.ParseError(string(ended.Failure))
+		r.Err, err = runwire.ParseError(string(ended.Failure))
 	}
 	return r, err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -174,7 +175,7 @@ func (s *scene) end() (string, error) {
 func (s *scene) pause() (why string) {
 	history, _ := s.Read(s.ctx, workflows.HistoryStream(s.id))
 	for _, e := range history {
-		var n workflows.Note
+		var n run.Note
 		if e.Type == workflows.HistoryPrefix+workflows.KindPaused && json.Unmarshal(e.Data, &n) == nil {
 			why = n.Reason + " " + string(n.Details)
 		}

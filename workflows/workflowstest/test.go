@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -37,7 +38,7 @@ func ExecuteWith[In, Out any](t *testing.T, cfg Config, f *workflows.Function[In
 	test(t, cfg, func(ctx context.Context, c *Cluster, worker *workflows.Runner) {
 		ctx, giveUp := context.WithCancelCause(ctx)
 		defer giveUp(nil)
-		c.OnAdvance(func(a *workflows.Advance) (fate Fate) {
+		c.OnAdvance(func(a *run.Advance) (fate Fate) {
 			if a.Block != nil {
 				giveUp(fmt.Errorf("a run would be paused: %s: %s", a.Block.Reason, a.Block.Details))
 			}
@@ -51,9 +52,9 @@ func ExecuteWith[In, Out any](t *testing.T, cfg Config, f *workflows.Function[In
 				}
 			}
 		}()
-		var run workflows.RunOf[Out]
-		if run, err = f.Start(ctx, c, in, workflows.StartOptions{ID: f.Name()}); err == nil {
-			out, err = run.Result(ctx)
+		var started workflows.RunOf[Out]
+		if started, err = f.Start(ctx, c, in, workflows.StartOptions{ID: f.Name()}); err == nil {
+			out, err = started.Result(ctx)
 		}
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)

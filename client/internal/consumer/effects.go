@@ -6,8 +6,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/encode"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/managers"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 // completeEffects sets the options of a handler's effects. A delayed event with a chosen id makes an event for each due

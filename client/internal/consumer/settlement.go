@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/effecterr"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/managers"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 // maxReason is the length in bytes to which the cluster truncates the reason in a handler's result, such as an error

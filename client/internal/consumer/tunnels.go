@@ -7,9 +7,9 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/tunnelstream"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/managers"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 const tunnelsAttach nodes.Unary[edriv1.AttachTunnel, edriv1.Tunnel] = rpcnames.TunnelsAttachProcedure

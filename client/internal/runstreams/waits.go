@@ -18,8 +18,8 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 const workflowsWaitMany nodes.TwoWay[waitsFrame, outcomesFrame] = rpcnames.WorkflowsWaitManyProcedure
@@ -66,7 +66,7 @@ func (s *WaitStream) Ended() bool {
 }
 
 // Wait returns the outcome of a run when that run ends. It fails if the stream or ctx ends first.
-func (s *WaitStream) Wait(ctx context.Context, run workflows.RunID) (*edriv1.RunOutcome, error) {
+func (s *WaitStream) Wait(ctx context.Context, run run.RunID) (*edriv1.RunOutcome, error) {
 	done := make(chan waited, 1)
 	s.mu.Lock()
 	if s.err != nil {

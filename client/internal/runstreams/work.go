@@ -16,8 +16,8 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
 	"github.com/edri-io/edri/internal/format/rpcnames"
-	"github.com/edri-io/edri/workflows"
-	runwire "github.com/edri-io/edri/workflows/wire"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
 type (
@@ -38,7 +38,7 @@ type workSession struct {
 	wake    chan struct{}
 	// This channel carries the leader's messages to Receive. It also carries the errors for replies that the client
 	// could not encode.
-	received chan []workflows.Message
+	received chan []run.Message
 	ended    chan error // holds the error that ended the stream; capacity 1
 
 	mu      sync.Mutex
@@ -49,7 +49,7 @@ type workSession struct {
 }
 
 // OpenWork connects a worker to the leader. Client.Work states the contract.
-func OpenWork(ctx context.Context, c *nodes.Cluster, w workflows.Worker) (workflows.Session, error) {
+func OpenWork(ctx context.Context, c *nodes.Cluster, w run.Worker) (run.Session, error) {
 	if c.Life.Err() != nil {
 		return nil, rpcerr.WithCause(event.Errorf(event.CodeUnavailable, "worker not connected"), rpcerr.ErrClosed)
 	}
@@ -71,7 +71,7 @@ func OpenWork(ctx context.Context, c *nodes.Cluster, w workflows.Worker) (workfl
 	unlink := context.AfterFunc(c.Life, func() { abort(nil) })
 	s := &workSession{
 		cluster: c, server: n, life: life, abort: abort, wake: make(chan struct{}, 1),
-		received: make(chan []workflows.Message), ended: make(chan error, 1),
+		received: make(chan []run.Message), ended: make(chan error, 1),
 	}
 	end := func(err error) error {
 		unlink()
@@ -122,7 +122,7 @@ func (s *workSession) take(dst []byte) (frame []byte, ok bool) {
 }
 
 // Receive implements workflows.Session.
-func (s *workSession) Receive() ([]workflows.Message, error) {
+func (s *workSession) Receive() ([]run.Message, error) {
 	select {
 	case messages := <-s.received:
 		return messages, nil
@@ -139,14 +139,14 @@ func (s *workSession) accept(frame []byte) error {
 		return event.Errorf(event.CodeUnavailable, "decode what the leader says: %v", err)
 	}
 	if len(messages) == 0 {
-		return s.put([]workflows.Message{{}})
+		return s.put([]run.Message{{}})
 	}
 	s.cluster.Wrote(s.server) // a step may read the effects of the step before it
 	return s.put(messages)
 }
 
 // put passes messages to the method Receive. It blocks until Receive takes them or the session ends.
-func (s *workSession) put(messages []workflows.Message) error {
+func (s *workSession) put(messages []run.Message) error {
 	select {
 	case s.received <- messages:
 		return nil
@@ -156,7 +156,7 @@ func (s *workSession) put(messages []workflows.Message) error {
 }
 
 // Send implements workflows.Session.
-func (s *workSession) Send(r workflows.Reply) {
+func (s *workSession) Send(r run.Reply) {
 	b, err := runwire.EncodeReply(r)
 	if err != nil {
 		s.refuse(r, err)
@@ -173,7 +173,7 @@ func (s *workSession) Send(r workflows.Reply) {
 
 // refuse handles a worker's reply that cannot be encoded. If the reply commits a run's progress (r.Advance), the
 // worker gets an error as if the cluster had refused the commit. For any other reply, refuse only logs the error.
-func (s *workSession) refuse(r workflows.Reply, err error) {
+func (s *workSession) refuse(r run.Reply, err error) {
 	if r.Advance == nil {
 		s.cluster.Logger.Error("a worker's reply cannot be sent", "error", err)
 		return
@@ -182,8 +182,8 @@ func (s *workSession) refuse(r workflows.Reply, err error) {
 	if own, ok := errors.AsType[*event.Error](err); ok {
 		failed = own
 	}
-	told := workflows.Advanced{Number: r.Advance.Number, Advance: r.Advance.Advance, Err: failed}
-	go func() { _ = s.put([]workflows.Message{{Advanced: &told}}) }() // Send must not block
+	told := run.Advanced{Number: r.Advance.Number, Advance: r.Advance.Advance, Err: failed}
+	go func() { _ = s.put([]run.Message{{Advanced: &told}}) }() // Send must not block
 }
 
 // Close implements workflows.Session.

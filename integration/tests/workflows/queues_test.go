@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -99,14 +100,14 @@ func TestQueuesKeepTheirLimitsWhoeverIsKilled(t *testing.T) {
 // whose worker was lost, because the history tells of a loss only later.
 func checkPermitsInHistory(t *testing.T, ctx context.Context, api *client.Client) {
 	type attempt struct {
-		run string
-		seq uint64
+		found string
+		seq   uint64
 	}
 	began, steps := map[attempt]int{}, []int{0} // steps under way, by event
 	customers, mostRuns := map[string]string{}, 0
 	for e, err := range api.Read(ctx, client.Query{StreamPrefix: "run/c", Consistency: client.Linearizable}) {
 		harness.Must(t, err)
-		var data workflows.Seq
+		var data run.Seq
 		harness.Must(t, json.Unmarshal(e.Data, &data))
 		customer, _, _ := strings.Cut(e.Subject, "/")
 		steps = append(steps, 0)

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -127,7 +128,7 @@ func endedIn(run client.RunID, history []event.Recorded) (ended []endedAttempt) 
 	return ended
 }
 
-func endOfAttempt(e event.Recorded) (s workflows.StepRecord, ok bool) {
+func endOfAttempt(e event.Recorded) (s run.StepRecord, ok bool) {
 	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
 	ok = (kind == workflows.KindStepCompleted || kind == workflows.KindStepFailed) && json.Unmarshal(e.Data, &s) == nil
 	return s, ok

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -88,8 +89,8 @@ func (w *world) do(a act) {
 }
 
 // onRun executes an act on one of the runs that fit.
-func (w *world) onRun(a act, fits func(*run) bool, do func(*run) error) error {
-	r, ok := choose(a.target, where(w.runs, func(r *run) bool { return !r.forgotten && fits(r) }))
+func (w *world) onRun(a act, fits func(*seenRun) bool, do func(*seenRun) error) error {
+	r, ok := choose(a.target, where(w.runs, func(r *seenRun) bool { return !r.forgotten && fits(r) }))
 	if !ok {
 		return errNoTarget
 	}
@@ -97,7 +98,7 @@ func (w *world) onRun(a act, fits func(*run) bool, do func(*run) error) error {
 	return do(r)
 }
 
-func isRunning(r *run) bool { return r.is(workflows.Running) }
+func isRunning(r *seenRun) bool { return r.is(workflows.Running) }
 
 // start starts the next order.
 func (w *world) start(act) error {
@@ -109,7 +110,7 @@ func (w *world) start(act) error {
 	w.log("start %s", p.label)
 	options := workflows.StartOptions{ID: p.runID, Reuse: p.reuse, Memo: p.label, Timeout: p.limit}
 	_, err := w.code.define(w.retention).Start(w.t.Context(), w.cluster, runInput{Input: p.input}, options)
-	before := w.lastWhere(func(r *run) bool { return r.ID == p.runID && !r.forgotten })
+	before := w.lastWhere(func(r *seenRun) bool { return r.ID == p.runID && !r.forgotten })
 	if err == nil && before != nil && p.reuse == workflows.ReuseIfFailed {
 		w.facts.add(fact{kind: superseded, run: before.Number})
 	}
@@ -120,16 +121,16 @@ func (w *world) start(act) error {
 func (w *world) notify(a act) error {
 	w.cluster.Append("payments", event.Event{Type: "paid", Source: "/shop"})
 	synctest.Wait()
-	return w.onRun(a, isRunning, func(r *run) error { return w.cluster.Signal(r.ID, "go", nil) })
+	return w.onRun(a, isRunning, func(r *seenRun) error { return w.cluster.Signal(r.ID, "go", nil) })
 }
 
 // sendUpdate sends an order's update, always under the same id. Retention ends the promise for that id.
 func (w *world) sendUpdate(a act) error {
-	fits := func(r *run) bool {
-		forgotten := w.lastWhere(func(old *run) bool { return old.ID == r.ID && old.forgotten })
+	fits := func(r *seenRun) bool {
+		forgotten := w.lastWhere(func(old *seenRun) bool { return old.ID == r.ID && old.forgotten })
 		return isRunning(r) && len(r.flow.first().find(update)) > 0 && forgotten == nil
 	}
-	return w.onRun(a, fits, func(r *run) error {
+	return w.onRun(a, fits, func(r *seenRun) error {
 		p, id := r.flow.first().find(update)[0], workflows.RunID{ID: r.ID}
 		w.callers = append(w.callers, w.background(func(ctx context.Context) {
 			got, err := w.cluster.UpdateRun(ctx, id, p.label, p.label, nil)
@@ -144,8 +145,8 @@ func (w *world) sendUpdate(a act) error {
 }
 
 func (w *world) cancel(a act) error {
-	fits := func(r *run) bool { return isRunning(r) && !r.wasCanceled() }
-	return w.onRun(a, fits, func(r *run) error {
+	fits := func(r *seenRun) bool { return isRunning(r) && !r.wasCanceled() }
+	return w.onRun(a, fits, func(r *seenRun) error {
 		err := w.cluster.Cancel(r.ID, "by the customer")
 		if err == nil {
 			w.decide(canceled, r)
@@ -155,7 +156,7 @@ func (w *world) cancel(a act) error {
 }
 
 func (w *world) terminate(a act) error {
-	return w.onRun(a, isRunning, func(r *run) error {
+	return w.onRun(a, isRunning, func(r *seenRun) error {
 		w.facts.add(fact{kind: terminated, flow: r.flow})
 		return w.cluster.Terminate(r.ID, "by the operator")
 	})
@@ -187,7 +188,7 @@ func (w *world) failover(act) error {
 func (w *world) loseAdvance(a act) error {
 	fate, _ := choose(a.variant, []workflowstest.Fate{{LoseAnswer: true}, {LoseBefore: true}, {LoseAfter: true}})
 	left := 1 + a.target%4
-	w.cluster.OnAdvance(func(advance *workflows.Advance) workflowstest.Fate {
+	w.cluster.OnAdvance(func(advance *run.Advance) workflowstest.Fate {
 		left--
 		if left != 0 {
 			return workflowstest.Fate{}

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // grace is the default grace period of a workflow.
@@ -63,9 +63,11 @@ func drawEnding(seed uint64) scenario {
 }
 
 // judgeSettled checks that a run which has not succeeded leaves no booking of its own, and none that it has adopted.
-func (w *world) judgeSettled(r *run) {
+func (w *world) judgeSettled(r *seenRun) {
 	for _, work := range w.undoneBy(r) {
-		dropped := w.lastWhere(func(old *run) bool { return old.flow == r.flow && old.is(workflows.Continued) && old.hasResult(work) })
+		dropped := w.lastWhere(func(old *seenRun) bool {
+			return old.flow == r.flow && old.is(workflows.Continued) && old.hasResult(work)
+		})
 		if w.bank.balance(work) > 0 && dropped == nil {
 			w.breach(refundOwed, work, "%v is %s", r, r.Status)
 		}
@@ -73,19 +75,19 @@ func (w *world) judgeSettled(r *run) {
 }
 
 // undoneBy returns the work that a run must undo unless it succeeds.
-func (w *world) undoneBy(r *run) []*part {
+func (w *world) undoneBy(r *seenRun) []*part {
 	return where(r.flow.find(book, lock), func(p *part) bool {
 		return p.flow() == r.flow || w.facts.has(fact{kind: promised, flow: r.flow, work: p})
 	})
 }
 
 // judgeChildren checks that a run's success has not stopped a child that the code has only forgotten to await.
-func (w *world) judgeChildren(r *run) {
+func (w *world) judgeChildren(r *seenRun) {
 	if !w.isStrict() || r.wasCanceled() {
 		return
 	}
 	for _, p := range r.flow.find(child, detached) {
-		last := w.lastWhere(func(c *run) bool { return c.flow.first() == p })
+		last := w.lastWhere(func(c *seenRun) bool { return c.flow.first() == p })
 		if p.parent.flow() != r.flow || p.onClose != "" || p.edit == removed || p.mayBeCanceled() || last == nil {
 			continue
 		}
@@ -103,7 +105,7 @@ func (w *world) hasPersonStopped(flow *part) bool {
 }
 
 // excuseEnding applies the limits of 0.7 to a run that has ended. Each excuse needs its cause.
-func (w *world) excuseEnding(r *run) {
+func (w *world) excuseEnding(r *seenRun) {
 	w.excuse("a failed cleanup, whose error the code gets", where(r.flow.find(lock), r.hasFailedRefund), refundOwed)
 	if isRunning(r) {
 		return
@@ -133,18 +135,18 @@ func (w *world) excuseEnding(r *run) {
 }
 
 // hasFailedRefund reports whether the outage, or the loss of its workers, may have failed the refund of some work.
-func (r *run) hasFailedRefund(work *part) bool {
+func (r *seenRun) hasFailedRefund(work *part) bool {
 	return work.fault == refundFails || r.hasLostWorkers()
 }
 
 // hasLostWorkers reports whether crashes may have used up both attempts of a step.
-func (r *run) hasLostWorkers() bool { return len(r.events(workflows.KindWorkerLost)) > 1 }
+func (r *seenRun) hasLostWorkers() bool { return len(r.events(workflows.KindWorkerLost)) > 1 }
 
 // wasCanceled reports whether a cancel has reached a run. It stops the open work, even if the code then succeeds.
-func (r *run) wasCanceled() bool { return len(r.events(workflows.KindCancelRequested)) > 0 }
+func (r *seenRun) wasCanceled() bool { return len(r.events(workflows.KindCancelRequested)) > 0 }
 
 // mayBeTerminated reports whether a person or an explicit close policy has asked to terminate a run, or one around it.
-func (w *world) mayBeTerminated(r *run) bool {
+func (w *world) mayBeTerminated(r *seenRun) bool {
 	return slices.ContainsFunc(r.flow.outward(), func(p *part) bool {
 		outer := w.lastRun(p)
 		return p.onClose == workflows.CloseTerminate || w.facts.has(fact{kind: terminated, flow: p}) || outer != nil && w.hasOutlastedTimeout(outer)
@@ -152,8 +154,8 @@ func (w *world) mayBeTerminated(r *run) bool {
 }
 
 // hasOutlastedTimeout reports whether a pause or a step that does not stop has used up the grace period of a timeout.
-func (w *world) hasOutlastedTimeout(r *run) bool {
-	first := w.lastWhere(func(old *run) bool { return old.flow == r.flow.first() })
+func (w *world) hasOutlastedTimeout(r *seenRun) bool {
+	first := w.lastWhere(func(old *seenRun) bool { return old.flow == r.flow.first() })
 	isHeld := slices.ContainsFunc(r.flow.walk(), func(p *part) bool { return p.pauses || p.fault == slowAnswer })
 	endsPaused := len(r.events(workflows.KindPaused)) > len(r.events(workflows.KindResumed))
 	return r.is(workflows.TimedOut) && (isHeld || endsPaused) && time.Duration(r.Ended-first.Started) >= first.flow.limit+grace

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // harms has the rules that a repair with a risk may break.
@@ -29,11 +29,11 @@ var gaps = map[string]rule{
 }
 
 // excuseRisks excuses the harms of some kinds of risks in the repair of r.
-func (w *world) excuseRisks(r *run, risks []workflows.Risk, kinds workflows.Risks) {
+func (w *world) excuseRisks(r *seenRun, risks []workflows.Risk, kinds workflows.Risks) {
 	for _, risk := range risks {
 		named := r
 		if risk.Run != r.ID {
-			named = w.lastWhere(func(other *run) bool { return other.ID == risk.Run && other.flow.order() == r.flow.order() })
+			named = w.lastWhere(func(other *seenRun) bool { return other.ID == risk.Run && other.flow.order() == r.flow.order() })
 		}
 		if risk.Kind&kinds == 0 || named == nil {
 			continue
@@ -47,7 +47,7 @@ func (w *world) excuseRisks(r *run, risks []workflows.Risk, kinds workflows.Risk
 }
 
 // excuseReset excuses the repeats that a reset asks for. It covers a second refund only if the plan warns of that step.
-func (w *world) excuseReset(r *run, to event.Revision, plan *engine.Plan) {
+func (w *world) excuseReset(r *seenRun, to event.Revision, plan *engine.Plan) {
 	cutOff := where(r.flow.walk(), func(p *part) bool { return !r.hasEnded(p, to) })
 	repeats := strings.Join(plan.Repeats, " ")
 	for _, other := range w.runs {
@@ -66,7 +66,7 @@ func (w *world) excuseReset(r *run, to event.Revision, plan *engine.Plan) {
 }
 
 // excuseUnfinished excuses the unfinished work that a person can see, or has dismissed.
-func (w *world) excuseUnfinished(r *run) {
+func (w *world) excuseUnfinished(r *seenRun) {
 	if isRunning(r) || !w.isShown(r) {
 		return
 	}
@@ -80,6 +80,6 @@ func (w *world) excuseUnfinished(r *run) {
 	}
 }
 
-func (r *run) leaves(kind string) bool {
+func (r *seenRun) leaves(kind string) bool {
 	return slices.ContainsFunc(r.details.Unfinished, func(u workflows.Unfinished) bool { return u.Kind == kind })
 }

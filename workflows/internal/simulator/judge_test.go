@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // judge checks the other invariants at the end of a scenario. The bank checks 1 and 2 at each call.
@@ -47,18 +47,18 @@ func (w *world) judgeForgotten() {
 	for _, f := range w.failures().Forgotten {
 		counted += int(f.Runs)
 	}
-	if lost := where(w.runs, func(r *run) bool { return r.forgotten && r.listed }); len(lost) != counted {
+	if lost := where(w.runs, func(r *seenRun) bool { return r.forgotten && r.listed }); len(lost) != counted {
 		w.breach(notCounted, w.program, "the count is %d for %v", counted, lost)
 	}
 }
 
 // isShown reports whether a run is listed, or was listed until a person dismissed it.
-func (w *world) isShown(r *run) bool {
+func (w *world) isShown(r *seenRun) bool {
 	return r.listed || w.facts.has(fact{kind: dismissed, run: r.Number})
 }
 
 // judgeBookings checks the work on which a successful run relies. An ancestor may have taken over the refund.
-func (w *world) judgeBookings(r *run) {
+func (w *world) judgeBookings(r *seenRun) {
 	returns := w.facts.like(fact{kind: succeeded, flow: r.flow})
 	for _, label := range returns[len(returns)-1].labels {
 		work := w.code.parts[label]
@@ -79,14 +79,14 @@ func (w *world) judgeBookings(r *run) {
 }
 
 // judgeRefunds checks the compensations of a run that has not succeeded.
-func (w *world) judgeRefunds(r *run) {
+func (w *world) judgeRefunds(r *seenRun) {
 	if w.isStrict() {
 		w.judgeSettled(r)
 		return
 	}
 	for _, work := range r.flow.find(book) {
 		// The code may have seen a result whose advance was lost.
-		recorded := w.lastWhere(func(other *run) bool { return other.flow == r.flow && other.hasResult(work) }) != nil
+		recorded := w.lastWhere(func(other *seenRun) bool { return other.flow == r.flow && other.hasResult(work) }) != nil
 		if recorded && w.bank.balance(work) > 0 && w.facts.has(fact{kind: promised, flow: r.flow, work: work}) {
 			w.breach(refundOwed, work, "%v is %s", r, r.Status)
 		}
@@ -94,14 +94,14 @@ func (w *world) judgeRefunds(r *run) {
 }
 
 // judgeOpen checks that a run which has not ended is listed, or waits for a listed run.
-func (w *world) judgeOpen(r *run) {
-	if w.lastWhere(func(inner *run) bool { return inner.flow.within(r.flow) && inner.Paused && inner.listed }) == nil {
+func (w *world) judgeOpen(r *seenRun) {
+	if w.lastWhere(func(inner *seenRun) bool { return inner.flow.within(r.flow) && inner.Paused && inner.listed }) == nil {
 		w.breach(stuck, r.flow, "%v", r)
 	}
 }
 
 // isAccountedFor reports whether code or a person has learned of a run's failure, or still can.
-func (w *world) isAccountedFor(r *run) bool {
+func (w *world) isAccountedFor(r *seenRun) bool {
 	flow := r.flow.first()
 	switch {
 	case r.Next != 0, w.isShown(r), bytes.Contains(r.details.Failure, []byte(decline)), w.facts.has(fact{kind: superseded, run: r.Number}):
@@ -136,15 +136,15 @@ func (w *world) judgeDecisions() {
 
 // repairsOtherSpawn reports whether r repairs a spawned run that already existed under another id at a decision.
 // A reset can repeat a spawn. The two runs then share a label, but canceling one run does not cancel the other.
-func (w *world) repairsOtherSpawn(r *run, decision fact) bool {
-	existed := w.lastWhere(func(old *run) bool { return old.ID == r.ID && old.Number <= decision.newest }) != nil
+func (w *world) repairsOtherSpawn(r *seenRun, decision fact) bool {
+	existed := w.lastWhere(func(old *seenRun) bool { return old.ID == r.ID && old.Number <= decision.newest }) != nil
 	return r.flow.is(spawn) && r.lastReset().From != "" && existed && r.ID != w.run(decision.run).ID
 }
 
 // runsAfter returns the runs of a flow and of its awaited children that have begun since a decision.
 // Retention ends a decision for the children.
-func (w *world) runsAfter(decision fact) []*run {
-	return where(w.runs, func(r *run) bool {
+func (w *world) runsAfter(decision fact) []*seenRun {
+	return where(w.runs, func(r *seenRun) bool {
 		awaited := r.flow.is(child) && r.flow.onClose != workflows.CloseAbandon && r.flow.parent.flow() == decision.flow
 		known := r.Started <= w.run(decision.run).Ended+int64(w.retention)
 		return (r.flow == decision.flow || awaited && known) && r.Number > decision.newest
@@ -152,9 +152,9 @@ func (w *world) runsAfter(decision fact) []*run {
 }
 
 // decide notes that a person has canceled or dismissed a run. That cannot stop an ancestor that has started over before.
-func (w *world) decide(kind factKind, r *run) {
+func (w *world) decide(kind factKind, r *seenRun) {
 	f := fact{kind: kind, run: r.Number, newest: w.runs[len(w.runs)-1].Number}
-	if w.lastWhere(func(later *run) bool {
+	if w.lastWhere(func(later *seenRun) bool {
 		return later.Number > r.Number && r.flow.within(later.flow) && !later.lastReset().Retry
 	}) == nil {
 		f.flow = r.flow

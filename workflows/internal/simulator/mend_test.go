@@ -12,12 +12,12 @@ import (
 
 // mend is the person who looks after the paused runs of a release. The person answers their questions, or rolls back.
 func (w *world) mend(a act) error {
-	for _, r := range where(w.runs, func(r *run) bool { return isRunning(r) && r.Paused && !r.hasDiverged() }) {
+	for _, r := range where(w.runs, func(r *seenRun) bool { return isRunning(r) && r.Paused && !r.hasDiverged() }) {
 		w.log("retry %v: %v", r, w.executeRetry(engine.Retry{Run: r.ID, Number: r.Number}))
 	}
 	w.pass(time.Second)
-	w.feedUntil(func() bool { return w.lastWhere((*run).hasDiverged) != nil })
-	paused := w.lastWhere((*run).hasDiverged)
+	w.feedUntil(func() bool { return w.lastWhere((*seenRun).hasDiverged) != nil })
+	paused := w.lastWhere((*seenRun).hasDiverged)
 	if paused == nil {
 		return errNoTarget
 	}
@@ -91,7 +91,7 @@ func (p *part) callName() string {
 }
 
 // canAnswer reports whether a paused run asks questions, and the person has a true answer to each.
-func (w *world) canAnswer(r *run) bool {
+func (w *world) canAnswer(r *seenRun) bool {
 	pauses := r.events(workflows.KindPaused)
 	var pause struct {
 		Details struct{ Unfinished []changes.Call }
@@ -105,7 +105,7 @@ func (w *world) canAnswer(r *run) bool {
 
 // judgeMended checks that no run is still paused after a rollback, or by a question that the person has answered.
 func (w *world) judgeMended() {
-	for _, r := range where(w.runs, (*run).hasDiverged) {
+	for _, r := range where(w.runs, (*seenRun).hasDiverged) {
 		if w.facts.has(fact{kind: rolledBack, run: r.Number}) || w.facts.has(fact{kind: answeredChanges}) && w.canAnswer(r) {
 			w.breach(notMended, r.flow, "%v: %s", r, r.details.Fault)
 		}

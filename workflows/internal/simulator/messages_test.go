@@ -116,7 +116,7 @@ func (w *world) feed(a act) error {
 }
 
 // approve sends an approval under each name that the code may have for it.
-func (w *world) approve(r *run, p *part) {
+func (w *world) approve(r *seenRun, p *part) {
 	w.log("approve %s", p.label)
 	names := []string{"approved"}
 	if p.is(signOff) {
@@ -135,7 +135,7 @@ func (w *world) approve(r *run, p *part) {
 	synctest.Wait()
 }
 
-func (w *world) sendMail(r *run, box *part) {
+func (w *world) sendMail(r *seenRun, box *part) {
 	next := len(w.post.sent)
 	if w.cluster.Signal(r.ID, "mail-"+box.label, next) == nil {
 		w.log("mail %d for %s", next, box.label)
@@ -145,7 +145,9 @@ func (w *world) sendMail(r *run, box *part) {
 
 // feedUntil feeds the runs every few seconds, until done returns true or no run can use it.
 func (w *world) feedUntil(done func() bool) {
-	isHungry := func(r *run) bool { return isRunning(r) && !r.Paused && len(r.flow.find(approval, signOff, batch)) > 0 }
+	isHungry := func(r *seenRun) bool {
+		return isRunning(r) && !r.Paused && len(r.flow.find(approval, signOff, batch)) > 0
+	}
 	for round := 0; round < 40 && !done() && slices.ContainsFunc(w.runs, isHungry); round++ {
 		w.must(w.feed(act{target: round, variant: -1}))
 		w.pass(3 * time.Second)
@@ -153,7 +155,7 @@ func (w *world) feedUntil(done func() bool) {
 }
 
 // judgeMail checks that a successful run has delivered each mail up to the last one that it took. The others are unread.
-func (w *world) judgeMail(r *run) {
+func (w *world) judgeMail(r *seenRun) {
 	returns := w.facts.like(fact{kind: succeeded, flow: r.flow})
 	taken := returns[len(returns)-1].mails
 	for m, box := range w.post.sent {

@@ -139,7 +139,7 @@ func (w *world) playOutage() string {
 
 // possibleCleanups names the steps that began after a failure, and completed while the run stopped its branches. In a
 // history, such a step looks like a refund in a finally block, so a retry rightly asks about it.
-func (w *world) possibleCleanups(r *run) (names []string) {
+func (w *world) possibleCleanups(r *seenRun) (names []string) {
 	isFinal := func(e event.Recorded) bool { return !bytes.Contains(e.Data, []byte(`"retry_in"`)) }
 	failures := where(r.events(workflows.KindStepFailed, workflows.KindChildFailed), isFinal)
 	stopping := false

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // These scenarios are too rare for the seeds of make test-all.

@@ -98,11 +98,11 @@ func (c *code) excuseFinishedCall(p *part, got string) {
 	}
 }
 
-func (r *run) hasDiverged() bool { return isRunning(r) && r.Paused && r.details.Fault != "" }
+func (r *seenRun) hasDiverged() bool { return isRunning(r) && r.Paused && r.details.Fault != "" }
 
 // judgeForecasts checks that the released code pauses only the runs whose check has failed.
 func (w *world) judgeForecasts() {
-	for _, r := range where(w.runs, (*run).hasDiverged) {
+	for _, r := range where(w.runs, (*seenRun).hasDiverged) {
 		if f := w.forecasts[r.Number]; f != pausesAtOnce && f != unsure {
 			w.breach(notForecast, r.flow, "%v: %s", r, r.details.Fault)
 		}

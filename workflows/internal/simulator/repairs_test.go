@@ -15,8 +15,8 @@ import (
 )
 
 func (w *world) retry(a act) error {
-	fits := func(r *run) bool { return r.Next == 0 && (r.is(workflows.Failed) || r.Paused) }
-	return w.onRun(a, fits, func(r *run) error {
+	fits := func(r *seenRun) bool { return r.Next == 0 && (r.is(workflows.Failed) || r.Paused) }
+	return w.onRun(a, fits, func(r *seenRun) error {
 		ask := engine.Retry{Run: r.ID, Number: r.Number, Accept: a.accept}
 		switch a.variant % 6 {
 		case 0, 1:
@@ -68,15 +68,15 @@ func (w *world) executeRetry(ask engine.Retry) error {
 }
 
 func (w *world) reset(a act) error {
-	isLast := func(r *run) bool { return r == w.lastWhere(func(other *run) bool { return other.ID == r.ID }) }
-	return w.onRun(a, isLast, func(r *run) error {
+	isLast := func(r *seenRun) bool { return r == w.lastWhere(func(other *seenRun) bool { return other.ID == r.ID }) }
+	return w.onRun(a, isLast, func(r *seenRun) error {
 		to, _ := choose(a.variant, r.history)
 		return w.resetTo(r, to, a.accept)
 	})
 }
 
 // resetTo resets a run. A person who accepts all risks also lets its at-most-once steps run again.
-func (w *world) resetTo(r *run, to event.Recorded, accept workflows.Risks) error {
+func (w *world) resetTo(r *seenRun, to event.Recorded, accept workflows.Risks) error {
 	w.log("  to revision %d, %s", to.Revision, to.Type)
 	ask := engine.Reset{Run: r.ID, Number: r.Number, Revision: to.Revision, Accept: accept}
 	plan, err := w.hooks.Engine.PlanReset(w.t.Context(), w.hooks.Node.View, ask)
@@ -124,10 +124,10 @@ func (w *world) complete(a act) error {
 }
 
 func (w *world) dismiss(a act) error {
-	return w.onRun(a, func(r *run) bool { return r.listed && !isRunning(r) }, w.dismissRun)
+	return w.onRun(a, func(r *seenRun) bool { return r.listed && !isRunning(r) }, w.dismissRun)
 }
 
-func (w *world) dismissRun(r *run) error {
+func (w *world) dismissRun(r *seenRun) error {
 	err := w.execute(ops.DismissRun, &edriv1.DismissRun{Id: r.ID, Number: r.Number})
 	if err == nil {
 		w.decide(dismissed, r)
@@ -137,7 +137,7 @@ func (w *world) dismissRun(r *run) error {
 
 // repairAll starts a bulk repair, and waits for its end.
 func (w *world) repairAll(a act) error {
-	if w.lastWhere(func(r *run) bool { return r.listed && !r.forgotten }) == nil {
+	if w.lastWhere(func(r *seenRun) bool { return r.listed && !r.forgotten }) == nil {
 		return errNoTarget
 	}
 	w.log("%s%v", a.verb, field("accept", a.accept))

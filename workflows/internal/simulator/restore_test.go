@@ -11,7 +11,7 @@ import (
 type backup struct {
 	at      time.Time
 	entries []hooks.Entry
-	runs    []*run
+	runs    []*seenRun
 }
 
 func (w *world) takeBackup() {

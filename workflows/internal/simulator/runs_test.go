@@ -13,12 +13,13 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-// run is a run as a person saw it last.
-type run struct {
+// seenRun is a run as a person saw it last.
+type seenRun struct {
 	engine.Run
 	details   engine.Details
 	flow      *part
@@ -27,17 +28,17 @@ type run struct {
 	forgotten bool
 }
 
-func (r *run) String() string { return fmt.Sprintf("%s/%d", r.flow.label, r.Number) }
+func (r *seenRun) String() string { return fmt.Sprintf("%s/%d", r.flow.label, r.Number) }
 
-func (r *run) is(statuses ...workflows.Status) bool { return slices.Contains(statuses, r.Status) }
+func (r *seenRun) is(statuses ...workflows.Status) bool { return slices.Contains(statuses, r.Status) }
 
 // events returns the events of some kinds in the history.
-func (r *run) events(kinds ...string) []event.Recorded {
+func (r *seenRun) events(kinds ...string) []event.Recorded {
 	return where(r.history, func(e event.Recorded) bool { return slices.Contains(kinds, e.Type[len(workflows.HistoryPrefix):]) })
 }
 
 // resultAt returns where the history says that some work has succeeded, also in a child; 0: nowhere.
-func (r *run) resultAt(work *part) event.Revision {
+func (r *seenRun) resultAt(work *part) event.Revision {
 	for _, e := range r.events(workflows.KindStepCompleted, workflows.KindStepResolved, workflows.KindChildCompleted) {
 		var data struct{ Result json.RawMessage }
 		if json.Unmarshal(e.Data, &data) == nil && bytes.Contains(data.Result, []byte(strconv.Quote(work.label))) {
@@ -47,16 +48,16 @@ func (r *run) resultAt(work *part) event.Revision {
 	return 0
 }
 
-func (r *run) hasResult(work *part) bool { return r.resultAt(work) != 0 }
+func (r *seenRun) hasResult(work *part) bool { return r.resultAt(work) != 0 }
 
 // hasEnded reports whether some work has succeeded, or failed for good, up to a revision.
-func (r *run) hasEnded(work *part, to event.Revision) bool {
+func (r *seenRun) hasEnded(work *part, to event.Revision) bool {
 	if at := r.resultAt(work); at != 0 {
 		return at <= to
 	}
 	failed := false
 	for _, e := range r.events(workflows.KindStepFailed, workflows.KindChildFailed, workflows.KindReset) {
-		var step workflows.StepRecord
+		var step run.StepRecord
 		switch {
 		case e.Revision > to || json.Unmarshal(e.Data, &step) != nil:
 		case e.Type == workflows.HistoryPrefix+workflows.KindReset:
@@ -69,7 +70,7 @@ func (r *run) hasEnded(work *part, to event.Revision) bool {
 }
 
 // isUnderWay reports whether the history has the id of a call, but no outcome of its step.
-func (r *run) isUnderWay(c call) bool {
+func (r *seenRun) isUnderWay(c call) bool {
 	var seq uint64
 	for _, e := range r.history {
 		for recorded := range ids.CallsOf(&e.Event) {
@@ -86,14 +87,14 @@ func (r *run) isUnderWay(c call) bool {
 }
 
 // lastReset returns the retry or reset that has made the run, or the zero value.
-func (r *run) lastReset() (last workflows.ResetRecord) {
+func (r *seenRun) lastReset() (last run.ResetRecord) {
 	if resets := r.events(workflows.KindReset); len(resets) > 0 {
 		_ = json.Unmarshal(resets[len(resets)-1].Data, &last) // the cluster wrote it
 	}
 	return last
 }
 
-func copyRuns(runs []*run) (copies []*run) {
+func copyRuns(runs []*seenRun) (copies []*seenRun) {
 	for _, r := range runs {
 		copies = append(copies, new(*r))
 	}
@@ -119,13 +120,13 @@ func (w *world) look() {
 	for _, now := range unresolved {
 		w.run(now.Number).listed = true
 	}
-	slices.SortFunc(w.runs, func(a, b *run) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortFunc(w.runs, func(a, b *seenRun) int { return cmp.Compare(a.Number, b.Number) })
 }
 
-func (w *world) update(now engine.Run) *run {
+func (w *world) update(now engine.Run) *seenRun {
 	r := w.run(now.Number)
 	if r == nil {
-		r = new(run)
+		r = new(seenRun)
 		w.runs = append(w.runs, r)
 	}
 	before := r.Run
@@ -150,24 +151,24 @@ func (w *world) update(now engine.Run) *run {
 }
 
 // noteReplaced updates the run that next repairs. Retention may have forgotten it since the last look.
-func (w *world) noteReplaced(next *run) {
+func (w *world) noteReplaced(next *seenRun) {
 	from := next.lastReset().From
-	if old := w.lastWhere(func(r *run) bool { return fmt.Sprint(r.Number) == from }); old != nil {
+	if old := w.lastWhere(func(r *seenRun) bool { return fmt.Sprint(r.Number) == from }); old != nil {
 		old.Next, old.listed = next.Number, false
 	}
 }
 
 // run returns nil for an unknown number.
-func (w *world) run(number uint64) *run {
-	return w.lastWhere(func(r *run) bool { return r.Number == number })
+func (w *world) run(number uint64) *seenRun {
+	return w.lastWhere(func(r *seenRun) bool { return r.Number == number })
 }
 
 // lastRun returns nil if the flow has not begun.
-func (w *world) lastRun(flow *part) *run {
-	return w.lastWhere(func(r *run) bool { return r.flow == flow })
+func (w *world) lastRun(flow *part) *seenRun {
+	return w.lastWhere(func(r *seenRun) bool { return r.flow == flow })
 }
 
-func (w *world) lastWhere(match func(*run) bool) *run {
+func (w *world) lastWhere(match func(*seenRun) bool) *seenRun {
 	for _, r := range slices.Backward(w.runs) {
 		if match(r) {
 			return r

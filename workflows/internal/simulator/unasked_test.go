@@ -76,7 +76,7 @@ func (w *world) answerSameWork(act) error {
 var listedCall = regexp.MustCompile(`^(step|request|child|spawned run) ([^ ,]+), which .*?(?: \((\d+) times\))?$`)
 
 // allowListed lets the bank repeat each call that the reset of r has listed, once for each mention.
-func (w *world) allowListed(r *run, plan *engine.Plan) {
+func (w *world) allowListed(r *seenRun, plan *engine.Plan) {
 	const why = "a reset's list of new keys"
 	own := where(r.flow.first().walk()[1:], func(p *part) bool { return p.parent.flow() == r.flow || p.is(update) })
 	for _, line := range plan.Repeats {
@@ -96,7 +96,7 @@ func (w *world) allowListed(r *run, plan *engine.Plan) {
 			w.excuse(why, calls, refundOwed) // The new run knows nothing of the first booking.
 			continue
 		}
-		if started := w.lastWhere(func(other *run) bool { return other.ID == name }); started != nil {
+		if started := w.lastWhere(func(other *seenRun) bool { return other.ID == name }); started != nil {
 			for _, p := range started.flow.first().walk() {
 				w.allow(why, times, []*part{p}, bookedTwice)
 				w.excuse(why, []*part{p}, refundOwed)

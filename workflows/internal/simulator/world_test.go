@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/internal/hooks"
 	"github.com/edri-io/edri/workflows/workflowstest"
@@ -33,8 +34,8 @@ type world struct {
 	workers    int      // how many have started
 	callers    []func() // each ends a caller of an update
 
-	runs    []*run // by number, including the forgotten runs
-	started int    // how many orders
+	runs    []*seenRun // by number, including the forgotten runs
+	started int        // how many orders
 	backups []backup
 
 	releasedAt time.Time
@@ -106,7 +107,7 @@ type connection struct {
 	cut atomic.Bool
 }
 
-func (c *connection) Work(ctx context.Context, w workflows.Worker) (workflows.Session, error) {
+func (c *connection) Work(ctx context.Context, w run.Worker) (run.Session, error) {
 	if c.cut.Load() {
 		<-ctx.Done()
 		return nil, ctx.Err()

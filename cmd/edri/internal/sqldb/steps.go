@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -18,7 +19,7 @@ const workflowSource = "/edri/workflows/"
 // attempt is the event with the outcome of one attempt of a step.
 type attempt struct {
 	event.Recorded
-	step workflows.StepRecord
+	step run.StepRecord
 }
 
 // stepsTable is the only table whose name the caller may take for a table or view, which then hides it.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -32,7 +32,7 @@ func HistoryOwner(r *log.Record) string {
 		return ""
 	}
 	h, err := event.ScanHeader(r.Event)
-	if err != nil || !bytes.HasPrefix(h.Type, []byte(workflows.HistoryPrefix)) {
+	if err != nil || !bytes.HasPrefix(h.Type, []byte(run.HistoryPrefix)) {
 		return ""
 	}
 	escaped, ok := strings.CutPrefix(string(h.Source), historySource)
@@ -84,15 +84,15 @@ func outputOrigin(r *log.Record) (id string, origin runoutput.Origin, ok bool) {
 }
 
 // continues reports whether a run has taken the place of the deleted run that wrote the event at a position.
-func continues(run *engine.Run, lineage engine.Lineage, origin runoutput.Origin, written event.Position) bool {
-	if origin.Run > run.Number || len(run.History) == 0 {
+func continues(later *engine.Run, lineage engine.Lineage, origin runoutput.Origin, written event.Position) bool {
+	if origin.Run > later.Number || len(later.History) == 0 {
 		return false
 	}
-	continuedAsNew := origin.Run >= run.First && origin.History[0][0] <= run.History[0].From
+	continuedAsNew := origin.Run >= later.First && origin.History[0][0] <= later.History[0].From
 	// A retry or a reset keeps the beginning of the history.
-	sharesHistory := origin.History[0][0] == run.History[0].From && written > run.History[0].Since
+	sharesHistory := origin.History[0][0] == later.History[0].From && written > later.History[0].Since
 	start := origin.History[0][0]
-	otherUse := slices.ContainsFunc(lineage.Undone, func(r workflows.Range) bool { return r.From <= start && start <= r.To })
+	otherUse := slices.ContainsFunc(lineage.Undone, func(r run.Range) bool { return r.From <= start && start <= r.To })
 	beforeRepair := lineage.Original != 0 && origin.Run >= lineage.Original && !otherUse
 	return continuedAsNew || sharesHistory || beforeRepair
 }

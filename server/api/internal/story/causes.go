@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 )
 
 // causes adds the chosen event and the chain of its causes.
@@ -43,7 +43,7 @@ func (s *search) causeOf(e *entry, linked map[event.Position]*entry) (event.Posi
 		return s.starter(e)
 	case e.correlation == "":
 		return s.nearby(e)
-	case e.kind == workflows.KindStarted && e.before == 0:
+	case e.kind == run.KindStarted && e.before == 0:
 		return 0, nil
 	}
 	if may, err := s.mayBeCaused(e); !may || err != nil {
@@ -116,7 +116,7 @@ func (s *search) starter(child *entry) (event.Position, error) {
 		if err != nil {
 			return 0, err
 		}
-		if e != nil && e.kind == workflows.KindChildStarted && e.stamp == child.stamp {
+		if e != nil && e.kind == run.KindChildStarted && e.stamp == child.stamp {
 			return e.position, nil
 		}
 	}

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 )
 
 // follower searches the consequences of the chosen event.
@@ -78,7 +78,7 @@ func (f *follower) follow(e *entry) error {
 	if err := f.correlation(e); err != nil {
 		return err
 	}
-	if e.kind == workflows.KindChildStarted {
+	if e.kind == run.KindChildStarted {
 		return f.child(e)
 	}
 	if e.kind != "" && e.position != f.chosen && !ends[e.kind] {
@@ -103,8 +103,8 @@ func (f *follower) follow(e *entry) error {
 
 // ends are the kinds of a history's events on which other work usually goes on.
 var ends = map[string]bool{
-	workflows.KindStarted: true, workflows.KindCompleted: true, workflows.KindFailed: true, workflows.KindCanceled: true,
-	workflows.KindTerminated: true, workflows.KindTimedOut: true, workflows.KindPaused: true,
+	run.KindStarted: true, run.KindCompleted: true, run.KindFailed: true, run.KindCanceled: true,
+	run.KindTerminated: true, run.KindTimedOut: true, run.KindPaused: true,
 }
 
 // correlation reads the events with the correlation id of an event, or with its id as theirs.
@@ -143,7 +143,7 @@ func (f *follower) correlation(e *entry) error {
 func (f *follower) child(started *entry) error {
 	for p := started.position + 1; p <= started.position+childWithin; p++ {
 		e, err := f.get(p)
-		if e == nil || err != nil || e.stamp != started.stamp || e.kind == workflows.KindChildStarted {
+		if e == nil || err != nil || e.stamp != started.stamp || e.kind == run.KindChildStarted {
 			return err
 		}
 		if e.child {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 )
 
 // entry has the parts of an event that link it to others.
@@ -48,7 +48,7 @@ type Record struct {
 
 // RecordOf reads an event of a run's history; false: it is another event.
 func RecordOf(stream string, h *event.Header) (r Record, ok bool) {
-	kind, ok := bytes.CutPrefix(h.Type, []byte(workflows.HistoryPrefix))
+	kind, ok := bytes.CutPrefix(h.Type, []byte(run.HistoryPrefix))
 	if !ok || !strings.HasPrefix(stream, event.RunStreamPrefix) {
 		return r, false
 	}
@@ -86,12 +86,12 @@ func (s *search) entryOf(r *log.Record) (*entry, error) {
 	e.kind, e.run, e.seq = record.Kind, record.Run, record.Seq
 	e.calls, _ = h.Attribute(ids.CallsAttribute)
 	switch e.kind {
-	case workflows.KindStarted:
+	case run.KindStarted:
 		e.before, _ = numbersOf(record.Continues)
 		e.child = record.Parent != "" && e.before == 0
-	case workflows.KindReset:
+	case run.KindReset:
 		e.before, _ = numbersOf(record.From)
-	case workflows.KindResponse, workflows.KindEvent:
+	case run.KindResponse, run.KindEvent:
 		e.also = record.Position
 	}
 	return e, nil
@@ -99,7 +99,7 @@ func (s *search) entryOf(r *log.Record) (*entry, error) {
 
 // beginsRun reports whether the event is the first that carries its run's number.
 func (e *entry) beginsRun() bool {
-	return e.kind == workflows.KindStarted || e.kind == workflows.KindReset
+	return e.kind == run.KindStarted || e.kind == run.KindReset
 }
 
 // linker finds causes within one correlation. It takes the events in the order of their positions.
@@ -132,7 +132,7 @@ func (l *linker) add(e *entry) {
 	switch {
 	case e.beginsRun():
 		l.runs[e.run] = e.position
-	case e.kind == workflows.KindStepCompleted, e.kind == workflows.KindRequestSent:
+	case e.kind == run.KindStepCompleted, e.kind == run.KindRequestSent:
 		l.records = append(l.records, e)
 	}
 	for c := range ids.ParseCalls(e.calls) {
@@ -165,16 +165,16 @@ func (e *entry) wantsRoot() bool {
 // recordOf returns the step or request that has made an event. A request follows its record. The id of a
 // step's event names the step, unless the step has chosen another id. Then the last step before it counts.
 func (l *linker) recordOf(e *entry) (step event.Position) {
-	run, seq := numbersOf(e.id)
+	number, seq := numbersOf(e.id)
 	first, _, _ := strings.Cut(e.id, "/")
 	if hash, ok := ids.Parse(first); ok {
-		run, seq = l.calls[hash].run, l.calls[hash].seq
+		number, seq = l.calls[hash].run, l.calls[hash].seq
 	}
 	for _, r := range l.records {
-		if r.run == run && r.seq == seq || e.request && r == l.last && r.kind == workflows.KindRequestSent {
+		if r.run == number && r.seq == seq || e.request && r == l.last && r.kind == run.KindRequestSent {
 			return r.position
 		}
-		if r.kind == workflows.KindStepCompleted {
+		if r.kind == run.KindStepCompleted {
 			step = r.position
 		}
 	}

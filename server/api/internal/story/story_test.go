@@ -26,7 +26,7 @@ type history struct {
 	records []log.Record
 	flushed int
 	events  []made // by position; 0 is none
-	runs    []*run
+	runs    []*testRun
 	stamp   int64
 }
 
@@ -36,7 +36,7 @@ type made struct {
 	cause                   event.Position
 }
 
-type run struct {
+type testRun struct {
 	number, events, seq uint64
 	correlation         string
 	first               event.Position
@@ -88,7 +88,7 @@ func (h *history) joined(stream, correlation string, cause event.Position) event
 	})
 }
 
-func (h *history) record(r *run, kind, data string, cause, recorded event.Position) event.Position {
+func (h *history) record(r *testRun, kind, data string, cause, recorded event.Position) event.Position {
 	r.events++
 	m := made{stream: fmt.Sprint("run/r", r.number), id: fmt.Sprintf("%d/%d", r.number, r.events), correlation: r.correlation, cause: cause}
 	return h.add(m, func(record *log.Record, e *event.Event) {
@@ -97,7 +97,7 @@ func (h *history) record(r *run, kind, data string, cause, recorded event.Positi
 }
 
 func (h *history) start(correlation, data string, cause, recorded event.Position) {
-	r := &run{number: uint64(len(h.runs) + 1), correlation: correlation}
+	r := &testRun{number: uint64(len(h.runs) + 1), correlation: correlation}
 	r.first = h.record(r, workflows.KindStarted, data, cause, recorded)
 	h.runs = append(h.runs, r)
 }
@@ -143,7 +143,7 @@ func (h *history) draw(t *rapid.T) {
 	}
 }
 
-func (h *history) advance(t *rapid.T, r *run, stream, own string) {
+func (h *history) advance(t *rapid.T, r *testRun, stream, own string) {
 	r.seq++
 	seq := fmt.Sprintf(`{"seq":%d}`, r.seq)
 	switch rapid.IntRange(0, 4).Draw(t, "advance") {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
@@ -18,7 +18,7 @@ import (
 func actorOf(tx *core.Tx, e *rows.Entry) string {
 	sent := e.Actor != "" || e.Mail
 	switch string(e.Kind) {
-	case workflows.KindCancelRequested, workflows.KindRetryRequested, workflows.KindStepResolved:
+	case run.KindCancelRequested, run.KindRetryRequested, run.KindStepResolved:
 		sent = true
 	}
 	if sent {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
@@ -30,7 +30,7 @@ func (x *execution) advance(o runop.Advance) ([]byte, error) {
 // then tell this error from an error of the effects in the same commit.
 func markAdvanceError(id []byte, err error) error {
 	if refused, ok := errors.AsType[*event.Error](err); ok && refused.Stream == "" {
-		refused.Stream = workflows.HistoryStream(string(id))
+		refused.Stream = run.HistoryStream(string(id))
 	}
 	return err
 }
@@ -108,7 +108,7 @@ func (x *execution) advanceBy(r *rows.Run, o *runop.Record) error {
 	if err := cmp.Or(x.noteStep(r, o), x.noteRequest(r, string(o.Kind), o.Data)); err != nil {
 		return err
 	}
-	if kind := string(o.Kind); r.Marked(rows.MarkNewKinds) && (kind == workflows.KindStepCompleted || kind == workflows.KindStepFailed) {
+	if kind := string(o.Kind); r.Marked(rows.MarkNewKinds) && (kind == run.KindStepCompleted || kind == run.KindStepFailed) {
 		if err := x.permits.DropPermit(r, jsonread.NumberOf(o.Data, "seq")); err != nil {
 			return err
 		}
@@ -131,14 +131,14 @@ func (x *execution) consume(r *rows.Run, o *runop.Record) error {
 	if err != nil {
 		return err
 	}
-	if string(e.Kind) == workflows.KindUpdate && defers(x.tx, o.Reject) {
+	if string(e.Kind) == run.KindUpdate && defers(x.tx, o.Reject) {
 		return nil
 	}
 	rows.RemoveEntry(x.tx, r, key, &e)
-	if len(o.Reject) > 0 && string(e.Kind) == workflows.KindPermitGranted {
+	if len(o.Reject) > 0 && string(e.Kind) == run.KindPermitGranted {
 		return x.permits.RejectGrant(r, &e)
 	}
-	if len(o.Reject) > 0 && string(e.Kind) == workflows.KindWorkerLost && x.tx.Feature() >= feature.SafeDeploys {
+	if len(o.Reject) > 0 && string(e.Kind) == run.KindWorkerLost && x.tx.Feature() >= feature.SafeDeploys {
 		return nil
 	}
 	if len(o.Reject) > 0 {
@@ -151,7 +151,7 @@ func (x *execution) consume(r *rows.Run, o *runop.Record) error {
 	if err := checkHistoryRoom(x.tx, r, o); err != nil {
 		return err
 	}
-	if string(e.Kind) == workflows.KindStepResolved {
+	if string(e.Kind) == run.KindStepResolved {
 		x.tx.Note(note.Step{Number: r.Number, Seq: jsonread.NumberOf(e.Data, "seq")})
 		if err := failures.DropFailing(x.tx, r, jsonread.NumberOf(e.Data, "seq")); err != nil {
 			return err

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
@@ -78,7 +78,7 @@ func (x *execution) block(r *rows.Run, reason, details []byte) error {
 			return x.recordAnswers(r, answered)
 		}
 	}
-	err = x.setPaused(r, workflows.KindPaused, true, reason, details)
+	err = x.setPaused(r, run.KindPaused, true, reason, details)
 	r.Set(rows.FlagBlocked, true)
 	if err != nil || !r.Marked(rows.MarkRules7) {
 		return err
@@ -105,14 +105,14 @@ func changedCalls(details []byte) (calls []changes.Call) {
 }
 
 func (x *execution) recordAnswers(r *rows.Run, answered changes.Answered) error {
-	if err := x.record(r, workflows.KindChangesAnswered, rows.Now(x.tx), answered.Encode()); err != nil {
+	if err := x.record(r, run.KindChangesAnswered, rows.Now(x.tx), answered.Encode()); err != nil {
 		return err
 	}
 	// A worker looks for answers only at the start of each range.
 	if last := &r.History[len(r.History)-1]; last.From < last.To {
 		at := last.To
 		last.To--
-		r.History = append(r.History, workflows.Range{From: at, To: at})
+		r.History = append(r.History, run.Range{From: at, To: at})
 	}
 	for _, call := range answered.Calls {
 		if call.Becomes != "" {
@@ -151,5 +151,5 @@ func (x *execution) dropCall(r *rows.Run, seq uint64) error {
 }
 
 func callDropped(tx *core.Tx, r *rows.Run, seq uint64) {
-	rows.Deliver(tx, r, workflows.KindCallDropped, history.SeqData(seq))
+	rows.Deliver(tx, r, run.KindCallDropped, history.SeqData(seq))
 }

@@ -2,8 +2,8 @@ package apply
 
 import (
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
@@ -57,7 +57,7 @@ func (x *execution) wake(payload []byte) error {
 			return err
 		}
 		if r != nil && string(r.Type) == string(workflow) && !r.Is(rows.FlagPaused) && !r.Unread() {
-			rows.Deliver(x.tx, r, workflows.KindRetryRequested, history.NoteData([]byte("an answer is about its wait"), nil))
+			rows.Deliver(x.tx, r, run.KindRetryRequested, history.NoteData([]byte("an answer is about its wait"), nil))
 		}
 	}
 	return nil

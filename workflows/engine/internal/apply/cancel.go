@@ -3,7 +3,7 @@ package apply
 import (
 	"cmp"
 
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -31,7 +31,7 @@ func (x *execution) cancelAs(actor string, r *rows.Run, reason []byte) error {
 		return nil
 	}
 	r.Set(rows.FlagCanceling, true)
-	rows.DeliverFrom(x.tx, actor, r, workflows.KindCancelRequested, history.NoteData(reason, nil))
+	rows.DeliverFrom(x.tx, actor, r, run.KindCancelRequested, history.NoteData(reason, nil))
 	return keepActor(x.tx, r, canceledBy, actor)
 }
 

@@ -3,7 +3,7 @@ package apply
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
@@ -42,7 +42,7 @@ func (x *execution) carry(r *rows.Run, signals []runop.Signal, from uint64) erro
 		return event.Errorf(event.CodeInvalid, "carry_from: %d signals of run %s went ahead, not %d", c.Signals, r.Name(), from)
 	}
 	for i := range signals {
-		e := rows.Entry{Mail: true, Carried: true, Time: rows.Now(x.tx), Kind: []byte(workflows.KindSignal), Data: runop.SignalData(&signals[i])}
+		e := rows.Entry{Mail: true, Carried: true, Time: rows.Now(x.tx), Kind: []byte(run.KindSignal), Data: runop.SignalData(&signals[i])}
 		c.Signals++
 		c.Bytes += uint64(len(e.Data))
 		x.tx.Put(rows.PairKey(rows.KindEntry, c.Heir, c.Signals), e.Append(nil))
@@ -56,7 +56,7 @@ func carryTo(tx *core.Tx, next *rows.Run, s *runop.Signal) {
 	data := runop.SignalData(s)
 	next.Unreceived++
 	next.UnreceivedBytes += uint64(len(data))
-	rows.Enter(tx, next, rows.Entry{Actor: s.Actor, Mail: true, Carried: true, Kind: []byte(workflows.KindSignal), Data: data})
+	rows.Enter(tx, next, rows.Entry{Actor: s.Actor, Mail: true, Carried: true, Kind: []byte(run.KindSignal), Data: data})
 }
 
 // endCarry returns the count and size of the signals that an ending run has already stored for its successor. The last

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -48,5 +48,5 @@ func (x *execution) carryPause(r, next *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(keepActor(x.tx, next, pausedBy, d.PausedBy), x.setPausedAs(d.PausedBy, next, workflows.KindPaused, true, d.Note, nil))
+	return cmp.Or(keepActor(x.tx, next, pausedBy, d.PausedBy), x.setPausedAs(d.PausedBy, next, run.KindPaused, true, d.Note, nil))
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -37,7 +37,7 @@ func defers(tx *core.Tx, reject []byte) bool {
 		return false
 	}
 	typ, message := jsonread.Member(reject, "type"), jsonread.Member(reject, "message")
-	return typ.Kind == '"' && typ.Text() == workflows.ErrorUnhandled && message.Kind == '"' && message.Text() == history.Unanswered
+	return typ.Kind == '"' && typ.Text() == run.ErrorUnhandled && message.Kind == '"' && message.Text() == history.Unanswered
 }
 
 // deferredUpdates returns the row keys of the updates that came after the run's code had stopped accepting updates.
@@ -53,7 +53,7 @@ func deferredUpdates(tx *core.Tx, r *rows.Run) ([][]byte, error) {
 // code may have gone on after DrainUpdates. Otherwise the worker defers the updates again, which is no progress.
 func offerDeferredUpdates(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	isProgress := func(record runop.Record) bool {
-		return len(record.Reject) == 0 && string(record.Kind) != workflows.KindCalled
+		return len(record.Reject) == 0 && string(record.Kind) != run.KindCalled
 	}
 	waits := r.Status == rows.StatusRunning && !o.Busy && o.Block == nil && len(o.Carry) == 0
 	if !waits || tx.Feature() < feature.UpdatesAfterDrain || !slices.ContainsFunc(o.Records, isProgress) {

@@ -6,14 +6,14 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // startChild starts a child. If the start is refused, the parent receives the refusal as the child's failure.
@@ -32,15 +32,15 @@ func (x *execution) startChild(r *rows.Run, c runop.StartChild, replaces *rows.R
 	child, _, err := x.start(c.Start, origin{parent: r, seq: c.Seq, replaces: replaces, granted: x.tx.Granted()})
 	if refused, ok := errors.AsType[*event.Error](err); ok {
 		r.Open--
-		typ := workflows.ErrorInvalid
+		typ := run.ErrorInvalid
 		switch refused.Code {
 		case event.CodeExists, event.CodeDenied:
-			typ = workflows.ErrorExists
+			typ = run.ErrorExists
 		case event.CodeNotFound:
-			typ = workflows.ErrorNotFound
+			typ = run.ErrorNotFound
 		case event.CodeQuotaExceeded:
 			if x.tx.Feature() >= feature.Queues {
-				typ = workflows.ErrorQuota
+				typ = run.ErrorQuota
 			}
 		}
 		childEnded(x.tx, r, c.Seq, rows.StatusFailed, rows.Outcome{Failure: history.Failure(typ, refused.Message)})

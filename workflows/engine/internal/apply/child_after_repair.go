@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -166,7 +166,7 @@ func (x *execution) cancelNextChild(r *rows.Run, c runop.CancelChild) error {
 	}
 	old.Seq, old.Dirty = 0, true // A retry of r must not take it for r's child.
 	r.Open--
-	childEnded(x.tx, r, c.Seq, rows.StatusCanceled, rows.Outcome{Failure: history.Failure(workflows.ErrorCanceled, string(c.Reason))})
+	childEnded(x.tx, r, c.Seq, rows.StatusCanceled, rows.Outcome{Failure: history.Failure(run.ErrorCanceled, string(c.Reason))})
 	return nil
 }
 

@@ -4,7 +4,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -26,12 +26,12 @@ func isIdle(tx *core.Tx, r *rows.Run) bool {
 // cancelIdle ends a run as canceled, without calling its code.
 func (x *execution) cancelIdle(actor string, r *rows.Run, reason []byte) error {
 	r.Set(rows.FlagCanceling, true)
-	why := history.Failure(workflows.ErrorCanceled, string(reason))
+	why := history.Failure(run.ErrorCanceled, string(reason))
 	var data jsonwrite.Object
 	if err := keepActor(x.tx, r, canceledBy, actor); err != nil {
 		return err
 	}
-	if err := x.recordAs(actor, r, workflows.KindCanceled, rows.Now(x.tx), data.JSON("error", why).Done(), nil); err != nil {
+	if err := x.recordAs(actor, r, run.KindCanceled, rows.Now(x.tx), data.JSON("error", why).Done(), nil); err != nil {
 		return err
 	}
 	return x.end(r, runop.EndRun{Status: rows.StatusCanceled, Outcome: rows.Outcome{Failure: why}})

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/attr"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
@@ -48,9 +48,9 @@ func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 
 // stopped returns the end command for a run that is terminated or times out.
 func stopped(s rows.Status, reason string) runop.EndRun {
-	kind, typ := workflows.KindTerminated, workflows.ErrorTerminated
+	kind, typ := run.KindTerminated, run.ErrorTerminated
 	if s == rows.StatusTimedOut {
-		kind, typ = workflows.KindTimedOut, workflows.ErrorTimeout
+		kind, typ = run.KindTimedOut, run.ErrorTimeout
 	}
 	return runop.EndRun{Status: s, Outcome: rows.Outcome{Failure: history.Failure(typ, reason)}, Kind: kind, Reason: reason}
 }
@@ -191,7 +191,7 @@ func (x *execution) continueAs(r *rows.Run, c runop.EndRun, ahead rows.Carry, mo
 		carryTo(x.tx, next, &c.Signals[n+i])
 	}
 	for _, e := range moved {
-		if string(e.Kind) == workflows.KindCancelRequested {
+		if string(e.Kind) == run.KindCancelRequested {
 			next.Set(rows.FlagCanceling, true)
 		}
 		switch size := uint64(len(e.Data)); {
@@ -278,14 +278,14 @@ func (x *execution) clearInbox(r *rows.Run, continues bool) (moved []rows.Entry,
 		if err := failures.CountUnreadFailure(x.tx, r, &e); err != nil {
 			return nil, err
 		}
-		if kind := string(e.Kind); continues && (e.Mail && kind != workflows.KindStepResolved || kind == workflows.KindCancelRequested) {
+		if kind := string(e.Kind); continues && (e.Mail && kind != run.KindStepResolved || kind == run.KindCancelRequested) {
 			moved = append(moved, e)
 			continue
 		}
 		if e.Mail || retryNeeds(x.tx, &e) {
 			var data jsonwrite.Object
 			data.Text("kind", e.Kind).JSON("data", e.Data)
-			if err := x.record(r, workflows.KindUnhandled, e.Time, data.Done()); err != nil {
+			if err := x.record(r, run.KindUnhandled, e.Time, data.Done()); err != nil {
 				return nil, err
 			}
 		}
@@ -324,7 +324,7 @@ func clearUpdates(tx *core.Tx, r *rows.Run, moved []rows.Entry, continues bool) 
 		return err
 	}
 	for _, id := range open {
-		if err := answerUpdate(tx, r, id, rows.Outcome{Failure: history.Failure(workflows.ErrorUnhandled, history.Unanswered)}); err != nil {
+		if err := answerUpdate(tx, r, id, rows.Outcome{Failure: history.Failure(run.ErrorUnhandled, history.Unanswered)}); err != nil {
 			return err
 		}
 	}
@@ -333,7 +333,7 @@ func clearUpdates(tx *core.Tx, r *rows.Run, moved []rows.Entry, continues bool) 
 
 // updateID returns the update's id if a run's pending input is an update. Otherwise it returns false.
 func updateID(e *rows.Entry) ([]byte, bool) {
-	if string(e.Kind) != workflows.KindUpdate {
+	if string(e.Kind) != run.KindUpdate {
 		return nil, false
 	}
 	id := jsonread.Member(e.Data, "id")

@@ -4,7 +4,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -30,7 +30,7 @@ func checkHistoryRoom(tx *core.Tx, r *rows.Run, o *runop.Record) error {
 func asksForMore(o *runop.Record) bool {
 	switch o.Do {
 	case runop.DoSetTimer:
-		return string(o.Kind) != workflows.KindStepFailed
+		return string(o.Kind) != run.KindStepFailed
 	case runop.DoSendRequest, runop.DoAwaitEvent, runop.DoStartChild, runop.DoSend, runop.DoSetAttributes:
 		return true
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -27,7 +27,7 @@ func sendSignal(tx *core.Tx, r *rows.Run, s *runop.Signal, start []byte) error {
 	case bytes+uint64(len(data)) > limits.MaxUnreceivedBytes:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has signals and updates of %d bytes that its code has not received; %d more would be above %d", r.Name(), bytes, len(data), limits.MaxUnreceivedBytes)
 	}
-	if err := deliverMail(tx, tx.Actor(), r, workflows.KindSignal, data); err != nil {
+	if err := deliverMail(tx, tx.Actor(), r, run.KindSignal, data); err != nil {
 		return err
 	}
 	return unread.KeepStart(tx, r, s.Name, start)
@@ -37,7 +37,7 @@ func sendSignal(tx *core.Tx, r *rows.Run, s *runop.Signal, start []byte) error {
 // are pending. It also refuses signals and updates if the history is too long.
 func deliverMail(tx *core.Tx, actor string, r *rows.Run, kind string, data []byte) error {
 	switch events := r.Events + r.Last - r.Read; {
-	case events >= limits.MaxMailEvents && tx.Feature() >= feature.HistoryLimitsSignals && kind != workflows.KindStepResolved:
+	case events >= limits.MaxMailEvents && tx.Feature() >= feature.HistoryLimitsSignals && kind != run.KindStepResolved:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, and takes no signals and updates from %d on: let it continue as new", r.Name(), events, limits.MaxMailEvents)
 	case r.Mail >= limits.MaxMail:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has %d signals and updates that it has not taken, the most there may be", r.Name(), r.Mail)
@@ -84,10 +84,10 @@ func (x *execution) lose(list []runop.Lost) ([]byte, error) {
 func deliverLoss(tx *core.Tx, r *rows.Run) error {
 	for n := r.Last; n > r.Read && tx.Feature() >= feature.SuspectSteps; n-- {
 		e, err := rows.ReadEntry(tx, rows.PairKey(rows.KindEntry, r.Number, n))
-		if err != nil || string(e.Kind) == workflows.KindWorkerLost {
+		if err != nil || string(e.Kind) == run.KindWorkerLost {
 			return err
 		}
 	}
-	rows.Deliver(tx, r, workflows.KindWorkerLost, history.NoteData(nil, nil))
+	rows.Deliver(tx, r, run.KindWorkerLost, history.NoteData(nil, nil))
 	return nil
 }

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
@@ -35,5 +35,5 @@ func (m *Meter) TimeStep(o *runop.Record) {
 	if !found || started.UnmarshalText(text) != nil || started.IsZero() {
 		return
 	}
-	(*timer)(string(o.Kind) == workflows.KindStepFailed, max(time.Unix(0, o.Time).Sub(started), 0))
+	(*timer)(string(o.Kind) == run.KindStepFailed, max(time.Unix(0, o.Time).Sub(started), 0))
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -18,9 +18,9 @@ func (x *execution) pause(o runop.Pause) ([]byte, error) {
 	if err != nil || r.Is(rows.FlagPaused) == o.Paused {
 		return changed(r), err
 	}
-	kind := workflows.KindPaused
+	kind := run.KindPaused
 	if !o.Paused {
-		kind = workflows.KindResumed
+		kind = run.KindResumed
 	}
 	blocked := r.Is(rows.FlagBlocked)
 	if o.Paused {
@@ -33,7 +33,7 @@ func (x *execution) pause(o runop.Pause) ([]byte, error) {
 	}
 	if blocked && !o.Paused {
 		// Tell the worker to retry. Otherwise a failed step that has paused the run would wait for ever.
-		rows.DeliverFrom(x.tx, x.tx.Actor(), r, workflows.KindRetryRequested, history.NoteData(o.Note, nil))
+		rows.DeliverFrom(x.tx, x.tx.Actor(), r, run.KindRetryRequested, history.NoteData(o.Note, nil))
 	}
 	return changed(r), nil
 }
@@ -83,11 +83,11 @@ func (x *execution) retry(o runop.RetryPaused) ([]byte, error) {
 	if !r.Is(rows.FlagBlocked) {
 		return nil, r.NeedsResume()
 	}
-	if err := x.setPaused(r, workflows.KindResumed, false, o.Note, o.Details()); err != nil {
+	if err := x.setPaused(r, run.KindResumed, false, o.Note, o.Details()); err != nil {
 		return nil, err
 	}
-	rows.DeliverFrom(x.tx, x.tx.Actor(), r, workflows.KindRetryRequested, history.NoteData(o.Note, nil))
-	return changed(r), auditRisks(x.tx, r, o.Accepted()&workflows.RiskRepeat) // ending a pause has no other risk
+	rows.DeliverFrom(x.tx, x.tx.Actor(), r, run.KindRetryRequested, history.NoteData(o.Note, nil))
+	return changed(r), auditRisks(x.tx, r, o.Accepted()&run.RiskRepeat) // ending a pause has no other risk
 }
 
 // setNote stores the note that explains a run's state, such as the reason for a pause.

@@ -2,7 +2,7 @@ package apply
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -23,7 +23,7 @@ func (x *execution) recordWith(r *rows.Run, kind string, at int64, data, attribu
 func (x *execution) recordAs(actor string, r *rows.Run, kind string, at int64, data, attributes []byte) error {
 	r.Dirty = true
 	r.Events++
-	stream := workflows.HistoryStream(string(r.ID))
+	stream := run.HistoryStream(string(r.ID))
 	position, revision, err := x.tx.AppendAs(actor, stream, history.EncodeEvent(r, 0, kind, at, data, attributes))
 	// Any client may already have appended an event with this source and id. That must not block the run, so try other
 	// ids.
@@ -36,7 +36,7 @@ func (x *execution) recordAs(actor string, r *rows.Run, kind string, at int64, d
 	if n := len(r.History); n > 0 && r.History[n-1].To+1 == revision {
 		r.History[n-1].To = revision
 	} else {
-		r.History = append(r.History, workflows.Range{From: revision, To: revision})
+		r.History = append(r.History, run.Range{From: revision, To: revision})
 	}
 	if r.Pin == 0 {
 		r.Pin = position

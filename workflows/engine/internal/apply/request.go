@@ -6,8 +6,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/router"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -39,7 +39,7 @@ func (x *execution) responded(number, seq uint64, request event.Position, end ro
 	}
 	r.Open--
 	if end.Response == 0 {
-		rows.Deliver(x.tx, r, workflows.KindRequestExpired, history.SeqData(seq))
+		rows.Deliver(x.tx, r, run.KindRequestExpired, history.SeqData(seq))
 		return x.calls.AdoptRequest(r, seq, request)
 	}
 	response, err := history.EventJSON(end.Event)
@@ -53,7 +53,7 @@ func (x *execution) responded(number, seq uint64, request event.Position, end ro
 	}
 	var data jsonwrite.Object
 	data.Number("seq", seq).Number("position", uint64(end.Response)).JSON("response", response)
-	rows.Deliver(x.tx, r, workflows.KindResponse, data.Done())
+	rows.Deliver(x.tx, r, run.KindResponse, data.Done())
 	return nil
 }
 
@@ -66,7 +66,7 @@ func withoutData(end router.RequestEnd, size int) ([]byte, error) {
 	}
 	e.DataContentType, e.DataSchema = "application/problem+json", ""
 	var problem jsonwrite.Object
-	problem.Text("type", []byte(workflows.ErrorTooLarge)).Text("title", []byte("the response is larger than a history can take"))
+	problem.Text("type", []byte(run.ErrorTooLarge)).Text("title", []byte("the response is larger than a history can take"))
 	problem.Number("status", 413).Text("detail", fmt.Appendf(nil, "the event at position %d has %d bytes in JSON, and not %d", end.Response, size, history.MaxEventJSON))
 	e.Data = problem.Done()
 	return e.AppendJSON(nil), nil

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -21,7 +21,7 @@ func (x *execution) noteRequest(r *rows.Run, kind string, data []byte) error {
 		return nil
 	}
 	switch kind {
-	case workflows.KindTimerSet:
+	case run.KindTimerSet:
 		failed := jsonread.Member(data, "failed").Raw
 		if len(failed) == 0 {
 			return nil
@@ -33,7 +33,7 @@ func (x *execution) noteRequest(r *rows.Run, kind string, data []byte) error {
 		failures.PutFailing(x.tx, r, f)
 		x.tx.Note(note.Step{Number: r.Number, Seq: f.Seq, Again: true, Attempt: f.Attempts})
 		x.endedRequests = slices.DeleteFunc(x.endedRequests, func(seq uint64) bool { return seq == f.Seq })
-	case workflows.KindResponse, workflows.KindRequestExpired, workflows.KindRequestDropped:
+	case run.KindResponse, run.KindRequestExpired, run.KindRequestDropped:
 		if r.Marked(rows.MarkFailing) {
 			seq := jsonread.NumberOf(data, "seq")
 			x.endedRequests = append(x.endedRequests, seq)

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
@@ -69,7 +69,7 @@ func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
 	if end := uint64(r.History[len(r.History)-1].To); mustBeCurrent && end != o.Through {
 		return nil, &event.Error{
 			Code: event.CodeRevisionConflict, Message: "the run has gone on since its signals were collected",
-			Stream: workflows.HistoryStream(string(r.ID)), Expected: event.Expected(o.Through), Actual: event.Revision(end),
+			Stream: run.HistoryStream(string(r.ID)), Expected: event.Expected(o.Through), Actual: event.Revision(end),
 		}
 	}
 	if !o.Drop {
@@ -154,7 +154,7 @@ func appendInboxSignals(tx *core.Tx, r *rows.Run, signals []runop.Signal) ([]run
 		if err != nil {
 			return nil, err
 		}
-		if string(e.Kind) != workflows.KindSignal {
+		if string(e.Kind) != run.KindSignal {
 			continue
 		}
 		s, err := runop.ParseSignal(e.Data)
@@ -204,7 +204,7 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 	if len(ended) > 0 {
 		data.JSON("children", history.NumberList(ended))
 	}
-	if err := x.record(next, workflows.KindReset, rows.Now(x.tx), data.Done()); err != nil {
+	if err := x.record(next, run.KindReset, rows.Now(x.tx), data.Done()); err != nil {
 		return err
 	}
 	if x.tx.Feature() >= feature.RunLineage {
@@ -220,7 +220,7 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 		carryTo(x.tx, next, &o.Signals[i])
 	}
 	for _, child := range o.Children {
-		rows.Deliver(x.tx, next, workflows.KindChildCompleted, rows.Clone(child))
+		rows.Deliver(x.tx, next, run.KindChildCompleted, rows.Clone(child))
 	}
 	keepSpawns(x.tx, next, o.Spawns)
 	keepOpenWaits(x.tx, next, o.Decisions)
@@ -258,7 +258,7 @@ func replaceChild(tx *core.Tx, r, next *rows.Run) error {
 }
 
 // cut returns the part of a history up to a revision, and its number of events.
-func cut(history []workflows.Range, to event.Revision) (kept []workflows.Range, events uint64, ok bool) {
+func cut(history []run.Range, to event.Revision) (kept []run.Range, events uint64, ok bool) {
 	for _, h := range history {
 		if to < h.From {
 			return nil, 0, false

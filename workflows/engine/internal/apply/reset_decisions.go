@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -37,7 +37,7 @@ func passUpdates(tx *core.Tx, r, next *rows.Run, d *runop.Decisions) error {
 	if err != nil {
 		return err
 	}
-	neverAccepted := history.Failure(workflows.ErrorUnhandled, history.Unanswered)
+	neverAccepted := history.Failure(run.ErrorUnhandled, history.Unanswered)
 	for _, key := range keys {
 		row, err := tx.Get(key)
 		if err != nil {

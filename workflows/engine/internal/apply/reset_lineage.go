@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -26,7 +26,7 @@ func lineageAfterRepair(tx *core.Tx, l rows.Lineage, r, next *rows.Run, o *runop
 	for _, stays := range append(passed, reset) {
 		stays = min(stays, reset)
 		if kept+1 < stays {
-			l.Undone = append(l.Undone, workflows.Range{From: kept + 1, To: stays - 1})
+			l.Undone = append(l.Undone, run.Range{From: kept + 1, To: stays - 1})
 		}
 		kept = max(kept, stays)
 	}
@@ -40,7 +40,7 @@ func passedResults(o *runop.Reset) (revisions []event.Revision) {
 		return nil
 	}
 	for _, e := range o.Retry.Entries {
-		if string(e.Kind) == workflows.KindStepResolved {
+		if string(e.Kind) == run.KindStepResolved {
 			revisions = append(revisions, event.Revision(jsonread.NumberOf(e.Data, "revision")))
 		}
 	}

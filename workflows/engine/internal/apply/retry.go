@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/attr"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -31,7 +31,7 @@ func (x *execution) continueWork(next *rows.Run, p *runop.RetryPlan) error {
 	next.Set(rows.FlagCanceling, p.Flags&runop.PlanCanceling != 0)
 	for _, e := range p.Entries {
 		actor := ""
-		if string(e.Kind) == workflows.KindStepResolved {
+		if string(e.Kind) == run.KindStepResolved {
 			actor = x.tx.Actor()
 		}
 		rows.DeliverFrom(x.tx, actor, next, string(e.Kind), rows.Clone(e.Data))
@@ -96,7 +96,7 @@ func (x *execution) askAgain(r *rows.Run, o *runop.Record) (bool, error) {
 	switch o.Do {
 	case runop.DoSetTimer, runop.DoAwaitEvent, runop.DoStartChild, runop.DoSendRequest, runop.DoSend:
 	default:
-		if string(o.Kind) == workflows.KindStepCompleted || string(o.Kind) == workflows.KindStepFailed {
+		if string(o.Kind) == run.KindStepCompleted || string(o.Kind) == run.KindStepFailed {
 			// The code may next wait for an event because the retried step has finished. Such a wait was not open while
 			// the run was down, so it must not look for events from before the retry.
 			x.waits.ForgetLateEvent()
@@ -176,7 +176,7 @@ func clearKept(tx *core.Tx, r *rows.Run) error {
 // run needs that result.
 func retryNeeds(tx *core.Tx, e *rows.Entry) bool {
 	switch string(e.Kind) {
-	case workflows.KindSendFailed, workflows.KindSendCompleted, workflows.KindStepResolved:
+	case run.KindSendFailed, run.KindSendCompleted, run.KindStepResolved:
 		// Leave room for the JSON that wraps the data.
 		return tx.Feature() >= feature.RetryContinues && len(e.Data) < event.MaxDataBytes-100
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -23,7 +23,7 @@ func (x *execution) send(r *rows.Run, c runop.Sending) error {
 	r.Marks |= rows.MarkNewKinds
 	number, err := x.sendOp(r, &c)
 	if refused, ok := errors.AsType[*event.Error](err); ok {
-		rows.Deliver(x.tx, r, workflows.KindSendFailed, history.RefusalData(c.Seq, refused))
+		rows.Deliver(x.tx, r, run.KindSendFailed, history.RefusalData(c.Seq, refused))
 		return nil
 	} else if err != nil {
 		return err
@@ -33,7 +33,7 @@ func (x *execution) send(r *rows.Run, c runop.Sending) error {
 	if number != 0 {
 		data.Number("run", number)
 	}
-	rows.Deliver(x.tx, r, workflows.KindSendCompleted, data.Done())
+	rows.Deliver(x.tx, r, run.KindSendCompleted, data.Done())
 	return nil
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/spans"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/attr"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -59,7 +59,7 @@ type origin struct {
 // prefetchStart prefetches the two rows that a start looks up by the run's id. All other rows use the run's number.
 func prefetchStart(p core.Prefetch, o runop.Start) {
 	p.Row(rows.NameKey(rows.KindID, o.ID))
-	p.Stream([]byte(workflows.HistoryStream(string(o.ID))))
+	p.Stream([]byte(run.HistoryStream(string(o.ID))))
 }
 
 // startOp executes the operation start_run.
@@ -143,7 +143,7 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 		if from.accepted { // The signal was sent in an earlier commit, not by this commit's actor.
 			sender = ""
 		}
-		err = deliverMail(x.tx, sender, r, workflows.KindSignal, runop.SignalData(o.Signal))
+		err = deliverMail(x.tx, sender, r, run.KindSignal, runop.SignalData(o.Signal))
 		unread.WatchFirstSignal(x.tx, r, &o)
 	}
 	if err == nil && last != 0 && !from.accepted {
@@ -278,7 +278,7 @@ func (x *execution) newRun(o *runop.Start, values map[string]attr.Value, from or
 	if d.Scheduled != 0 {
 		data.Text("scheduled_for", time.Unix(0, d.Scheduled).UTC().AppendFormat(nil, time.RFC3339Nano))
 	}
-	if err := x.recordWith(r, workflows.KindStarted, rows.Now(x.tx), data.Done(), x.traceOf(o, from)); err != nil {
+	if err := x.recordWith(r, run.KindStarted, rows.Now(x.tx), data.Done(), x.traceOf(o, from)); err != nil {
 		return nil, err
 	}
 	if d.Timeout != 0 || len(d.Attributes) > 0 || d.Memo != nil || d.Parent != nil || d.Scheduled != 0 || d.Priority != 0 || d.Lineage.Original != 0 {

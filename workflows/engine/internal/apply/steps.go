@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -32,7 +32,7 @@ func (x *execution) complete(o runop.Complete) ([]byte, error) {
 	case o.Through != 0 && o.Through != end:
 		return nil, &event.Error{
 			Code: event.CodeRevisionConflict, Message: "the run has gone on since its open steps were looked at",
-			Stream: workflows.HistoryStream(string(r.ID)), Expected: event.Expected(o.Through), Actual: event.Revision(end),
+			Stream: run.HistoryStream(string(r.ID)), Expected: event.Expected(o.Through), Actual: event.Revision(end),
 		}
 	}
 	var data jsonwrite.Object
@@ -40,7 +40,7 @@ func (x *execution) complete(o runop.Complete) ([]byte, error) {
 		data.Number("seq", o.Seq)
 	}
 	data.Text("name", o.Step).JSON("result", o.Result).JSON("error", o.Failure).Text("reason", o.Note)
-	if err := deliverMail(x.tx, x.tx.Actor(), r, workflows.KindStepResolved, data.Done()); err != nil {
+	if err := deliverMail(x.tx, x.tx.Actor(), r, run.KindStepResolved, data.Done()); err != nil {
 		return nil, err
 	}
 	r.Marks |= rows.MarkRepaired
@@ -49,7 +49,7 @@ func (x *execution) complete(o runop.Complete) ([]byte, error) {
 	}
 	d, err := rows.ReadDetails(x.tx, r.Number)
 	if err == nil && string(d.Note) == history.PausedByStep {
-		err = x.setPaused(r, workflows.KindResumed, false, o.Note, nil)
+		err = x.setPaused(r, run.KindResumed, false, o.Note, nil)
 	}
 	return changed(r), err
 }
@@ -60,14 +60,14 @@ func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 	n := note.Step{Number: r.Number}
 	blocks := false
 	switch string(o.Kind) {
-	case workflows.KindTimerCanceled: // The timer may be the retry delay of a step.
+	case run.KindTimerCanceled: // The timer may be the retry delay of a step.
 		n.Seq = o.Seq
-	case workflows.KindStepCompleted, workflows.KindStepFailed:
+	case run.KindStepCompleted, run.KindStepFailed:
 		x.m.Meter.TimeStep(o)
-		if string(o.Kind) == workflows.KindStepCompleted && !r.Marked(rows.MarkFailing) && isFirstAttempt(o) {
+		if string(o.Kind) == run.KindStepCompleted && !r.Marked(rows.MarkFailing) && isFirstAttempt(o) {
 			return nil
 		}
-		if string(o.Kind) == workflows.KindStepFailed {
+		if string(o.Kind) == run.KindStepFailed {
 			x.m.Meter.Failures.Add(1)
 			blocks = string(jsonread.Member(o.Data, "blocks").Raw) == "true"
 		}

@@ -3,7 +3,7 @@ package apply
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -33,12 +33,12 @@ func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 			return err
 		}
 		switch kind := string(e.Kind); {
-		case kind == workflows.KindStepResolved && !o.Strict && hasResultOf(o, e.Data):
+		case kind == run.KindStepResolved && !o.Strict && hasResultOf(o, e.Data):
 			// This error code makes the worker send its commit again. Older workers keep doing so until the leader
 			// takes the run from them.
 			return event.Errorf(event.CodeOverloaded, "run %s has another result of step %s, which its code has not seen", r.Name(), jsonread.Member(e.Data, "name").Text())
 		case !o.Strict:
-		case kind == workflows.KindSignal, kind == workflows.KindUpdate, kind == workflows.KindCancelRequested, kind == workflows.KindStepResolved:
+		case kind == run.KindSignal, kind == run.KindUpdate, kind == run.KindCancelRequested, kind == run.KindStepResolved:
 			return event.Errorf(event.CodeCheckFailed, "run %s has a %s that its code has not seen", r.Name(), kind)
 		}
 	}
@@ -51,7 +51,7 @@ func hasResultOf(o *runop.Advance, resolved []byte) bool {
 	seq, name := jsonread.NumberOf(resolved, "seq"), jsonread.Member(resolved, "name").Text()
 	for i := range o.Records {
 		r := &o.Records[i]
-		if kind := string(r.Kind); kind != workflows.KindStepCompleted && kind != workflows.KindStepFailed {
+		if kind := string(r.Kind); kind != run.KindStepCompleted && kind != run.KindStepFailed {
 			continue
 		}
 		if seq != 0 && jsonread.NumberOf(r.Data, "seq") == seq || seq == 0 && jsonread.Member(r.Data, "name").Text() == name {

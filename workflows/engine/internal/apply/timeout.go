@@ -7,7 +7,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -15,7 +16,6 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // A timeout stops a run at once, unless the run's first commit has stored a grace period. Such a run is canceled, so
@@ -81,7 +81,7 @@ func (x *execution) timeOut(r *rows.Run) error {
 		r.Marks |= rows.MarkOverdue
 		d.OverdueSince = rows.Now(x.tx)
 		var data jsonwrite.Object
-		rows.Deliver(x.tx, r, workflows.KindCancelRequested, data.String("reason", history.TookTooLong).JSON("timed_out", []byte("true")).Done())
+		rows.Deliver(x.tx, r, run.KindCancelRequested, data.String("reason", history.TookTooLong).JSON("timed_out", []byte("true")).Done())
 	}
 	x.tx.Put(rows.NumberKey(rows.KindDetails, r.Number), d.Append(nil))
 	x.timers.SetOwn(r, d.GracePeriod, runtimers.Timeout)
@@ -132,7 +132,7 @@ func (x *execution) hasPausedDescendant(r *rows.Run) (bool, error) {
 func (x *execution) endOverdue(r *rows.Run, c runop.EndRun, o *runop.Record) error {
 	var data jsonwrite.Object
 	data.String("reason", history.TookTooLong).JSON("compensated", jsonread.Member(o.Data, "compensated").Raw)
-	if err := x.record(r, workflows.KindTimedOut, o.Time, data.Done()); err != nil {
+	if err := x.record(r, run.KindTimedOut, o.Time, data.Done()); err != nil {
 		return err
 	}
 	failures.NoteCompensated(x.tx, r, c.Status, o.Data)

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -27,11 +27,11 @@ func (x *execution) nameUnread(r *rows.Run) error {
 	unnamed := r.Unreceived // a worker below feature level 5 gives no names
 	for _, n := range u.Names {
 		unnamed -= min(unnamed, n.InHistory)
-		if err := x.recordSignals(r, workflows.UnhandledUnread, n.Name, n.InHistory); err != nil {
+		if err := x.recordSignals(r, run.UnhandledUnread, n.Name, n.InHistory); err != nil {
 			return err
 		}
 	}
-	return x.recordSignals(r, workflows.UnhandledUnread, nil, unnamed)
+	return x.recordSignals(r, run.UnhandledUnread, nil, unnamed)
 }
 
 // recordSignals appends an "unhandled" event with a workflows.SignalCount to the history, unless the count is 0.
@@ -42,7 +42,7 @@ func (x *execution) recordSignals(r *rows.Run, kind string, name []byte, count u
 	var signals, data jsonwrite.Object
 	signals.Text("name", name).Number("count", count)
 	data.Text("kind", []byte(kind)).JSON("data", signals.Done())
-	return x.record(r, workflows.KindUnhandled, rows.Now(x.tx), data.Done())
+	return x.record(r, run.KindUnhandled, rows.Now(x.tx), data.Done())
 }
 
 // passUnread passes the unread signals of an ended run to a later run. The last argument is r's successor, or nil if r
@@ -129,7 +129,7 @@ func (x *execution) handOver(r, next *rows.Run, starts []unread.KeptStart, deliv
 			return err
 		}
 	}
-	if err := x.recordSignals(r, workflows.UnhandledPassed, nil, uint64(len(starts))); err != nil {
+	if err := x.recordSignals(r, run.UnhandledPassed, nil, uint64(len(starts))); err != nil {
 		return err
 	}
 	return unread.Forget(x.tx, r)

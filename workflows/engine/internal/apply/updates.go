@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
@@ -44,7 +44,7 @@ func (x *execution) update(o runop.Update) ([]byte, error) {
 	case r.Answers >= limits.MaxAnswerBytes:
 		return nil, event.Errorf(event.CodeQuotaExceeded, "run %s keeps answers to updates of %d bytes, and takes no more from %d on: let it continue as new", r.Name(), r.Answers, limits.MaxAnswerBytes)
 	}
-	if err := deliverMail(x.tx, x.tx.Actor(), r, workflows.KindUpdate, data); err != nil {
+	if err := deliverMail(x.tx, x.tx.Actor(), r, run.KindUpdate, data); err != nil {
 		return nil, err
 	}
 	openUpdate(x.tx, r, o.UpdateID, given)

@@ -3,7 +3,7 @@ package apply
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -92,7 +92,7 @@ func (x *execution) move(r *rows.Run, to uint32) error {
 	data.Number("version", uint64(to)).Number("before", uint64(r.Version))
 	r.Version = to
 	r.Marks |= rows.MarkMoved | rows.MarkUnbegun
-	return x.record(r, workflows.KindMoved, rows.Now(x.tx), data.Done())
+	return x.record(r, run.KindMoved, rows.Now(x.tx), data.Done())
 }
 
 // recordMoved records the workflow version in the history after a reset, if the run was moved to another version.
@@ -101,5 +101,5 @@ func (x *execution) recordMoved(r *rows.Run) error {
 		return nil
 	}
 	var data jsonwrite.Object
-	return x.record(r, workflows.KindMoved, rows.Now(x.tx), data.Number("version", uint64(r.Version)).Done())
+	return x.record(r, run.KindMoved, rows.Now(x.tx), data.Number("version", uint64(r.Version)).Done())
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/store"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -34,7 +34,7 @@ const MaxKept = 20
 //	from version 2 on: accepted risks | for each kind of risk, uvarints: skipped runs, the first of them |
 //	only in version 3: uvarints: the cut-off's stamp and position
 type Repair struct {
-	workflows.BulkProgress
+	run.BulkProgress
 	Cursor uint64 // the number of the last run that the repair has processed
 	Note   string // the person's note; stored only while the repair is running
 }
@@ -45,10 +45,10 @@ const (
 	bulkWithCutoff = 3
 )
 
-func (b *Repair) hasCutoff() bool { return b.Cutoff != workflows.BulkCutoff{} }
+func (b *Repair) hasCutoff() bool { return b.Cutoff != run.BulkCutoff{} }
 
-func skippedNumbers(s *workflows.Skipped) (list []*uint64) {
-	for kind := range workflows.AllRisks.Kinds() {
+func skippedNumbers(s *run.Skipped) (list []*uint64) {
+	for kind := range run.AllRisks.Kinds() {
 		list = append(list, &s.Of(kind).Runs, &s.Of(kind).Number)
 	}
 	return list
@@ -59,7 +59,7 @@ func bulkKey(workflow string, number uint64) []byte {
 }
 
 func putBulk(tx *core.Tx, b *Repair) {
-	if b.State != workflows.BulkRunning {
+	if b.State != run.BulkRunning {
 		b.Note = ""
 	}
 	row := []byte{rows.Version, rows.BoolByte(b.Dismiss)}
@@ -92,16 +92,16 @@ func parseBulk(number uint64, row []byte) (*Repair, error) {
 	b := new(Repair)
 	b.Number, b.Dismiss, b.Started = number, r.Byte() != 0, time.Unix(0, int64(r.Uvarint())).UTC()
 	b.Cursor, b.Total, b.Left, b.Refused, b.RefusedNumber = r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint()
-	b.Workflow, b.Group, b.State = string(r.Text()), string(r.Text()), workflows.BulkState(r.Text())
+	b.Workflow, b.Group, b.State = string(r.Text()), string(r.Text()), run.BulkState(r.Text())
 	b.StartedBy, b.StoppedBy, b.Note = string(r.Text()), string(r.Text()), string(r.Text())
 	if version >= bulkWithRisks {
-		b.Accept = workflows.Risks(r.Byte())
+		b.Accept = run.Risks(r.Byte())
 		for _, n := range skippedNumbers(&b.Skipped) {
 			*n = r.Uvarint()
 		}
 	}
 	if version == bulkWithCutoff {
-		b.Cutoff = workflows.BulkCutoff{Stamp: int64(r.Uvarint()), Position: event.Position(r.Uvarint())}
+		b.Cutoff = run.BulkCutoff{Stamp: int64(r.Uvarint()), Position: event.Position(r.Uvarint())}
 	}
 	return b, r.Done(rows.ErrCorrupt, "bulk repair")
 }
@@ -150,7 +150,7 @@ func DecodeStart(body []byte) (b Repair, _ error) {
 			f.SetString(&b.Note)
 		case 5:
 			f.WantBytes()
-			kind, err := workflows.ParseRisks(string(f.Bytes))
+			kind, err := run.ParseRisks(string(f.Bytes))
 			f.Fail(err)
 			b.Accept |= kind
 		case 6:
@@ -164,7 +164,7 @@ func DecodeStart(body []byte) (b Repair, _ error) {
 }
 
 // decodeCutoff reads an edri.v1.BulkCutoff. It refuses an empty one, which would otherwise select all runs.
-func decodeCutoff(body []byte, c *workflows.BulkCutoff) error {
+func decodeCutoff(body []byte, c *run.BulkCutoff) error {
 	f := wire.Walk(body)
 	for f.Next() {
 		switch f.Number {
@@ -225,18 +225,18 @@ func Start(tx *core.Tx, b Repair) ([]byte, error) {
 		return nil, err
 	}
 	for _, other := range others {
-		if other.State == workflows.BulkRunning && other.BulkRepair == b.BulkRepair {
+		if other.State == run.BulkRunning && other.BulkRepair == b.BulkRepair {
 			return bulkStarted(other), nil
 		}
 	}
 	if len(others) >= MaxKept {
-		i := slices.IndexFunc(others, func(other *Repair) bool { return other.State != workflows.BulkRunning })
+		i := slices.IndexFunc(others, func(other *Repair) bool { return other.State != run.BulkRunning })
 		if i < 0 {
 			return nil, event.Errorf(event.CodeQuotaExceeded, "workflow %s has %d bulk repairs under way, which is the limit: wait for one, or stop it", typ, MaxKept)
 		}
 		tx.Delete(bulkKey(b.Workflow, others[i].Number))
 	}
-	b.Number, b.State = tx.Incarnation(), workflows.BulkRunning
+	b.Number, b.State = tx.Incarnation(), run.BulkRunning
 	b.Started, b.StartedBy = time.Unix(0, tx.Stamp()), rows.PrincipalOf(tx)
 	putBulk(tx, &b)
 	tx.Note(note.Bulk{})
@@ -250,8 +250,8 @@ func bulkStarted(b *Repair) []byte {
 // Stop executes the operation stop_bulk_repair.
 func Stop(tx *core.Tx, o Repair) ([]byte, error) {
 	b, err := readBulk(tx, o.Workflow, o.Number)
-	if err == nil && b.State == workflows.BulkRunning {
-		b.State, b.StoppedBy = workflows.BulkStopped, rows.PrincipalOf(tx)
+	if err == nil && b.State == run.BulkRunning {
+		b.State, b.StoppedBy = run.BulkStopped, rows.PrincipalOf(tx)
 		putBulk(tx, b)
 		err = cmp.Or(rows.Audit(tx, "stopped", "workflow", b.Workflow), auditEnd(tx, b))
 	}
@@ -266,7 +266,7 @@ type Advance struct {
 	Reached, Left         uint64 // how many runs are in the range, and how many remain after it
 	Refused, FirstRefused uint64
 	Denied                bool
-	Skipped               workflows.Skipped
+	Skipped               run.Skipped
 }
 
 // numbers returns the integer fields of the message in order, starting with field 3.
@@ -314,16 +314,16 @@ func ApplyAdvance(tx *core.Tx, a Advance) ([]byte, error) {
 	for kind := range a.Skipped.Risks().Kinds() {
 		AddSkipped(b.Skipped.Of(kind), *a.Skipped.Of(kind))
 	}
-	wasRunning := b.State == workflows.BulkRunning
+	wasRunning := b.State == run.BulkRunning
 	switch {
 	case !wasRunning:
 	case a.Denied:
-		b.State = workflows.BulkDenied
+		b.State = run.BulkDenied
 	case a.Left == 0:
-		b.State = workflows.BulkFinished
+		b.State = run.BulkFinished
 	}
 	putBulk(tx, b)
-	if b.State != workflows.BulkRunning && (wasRunning || a.Reached > 0) { // the last batch may follow a stop
+	if b.State != run.BulkRunning && (wasRunning || a.Reached > 0) { // the last batch may follow a stop
 		return nil, auditEnd(tx, b)
 	}
 	return nil, nil
@@ -331,14 +331,14 @@ func ApplyAdvance(tx *core.Tx, a Advance) ([]byte, error) {
 
 // AddSkipped adds the second count of skipped runs to the first count. Each count names one run as an example, and the
 // first count keeps its example if it has one.
-func AddSkipped(to *workflows.SkippedRuns, more workflows.SkippedRuns) {
+func AddSkipped(to *run.SkippedRuns, more run.SkippedRuns) {
 	to.Runs += more.Runs
 	to.Number = cmp.Or(to.Number, more.Number)
 }
 
 // Selects reports whether the repair covers a failure with this state and group. A retry also covers a run whose
 // compensation has failed after a cancel or a timeout.
-func (b *Repair) Selects(state workflows.FailureState, group string, failedCompensation bool) bool {
+func (b *Repair) Selects(state run.FailureState, group string, failedCompensation bool) bool {
 	return (b.Covers(state) || !b.Dismiss && state.Ended() && failedCompensation) && (b.Group == "" || b.Group == group)
 }
 
@@ -352,7 +352,7 @@ func (b *Repair) IsTooLate(v *core.View, number uint64, stamp int64) (bool, erro
 
 // List returns the bulk repairs, newest first. A bulk repair retries or dismisses many failed runs. The callback
 // selects the workflows to include.
-func List(v *core.View, shows func(workflow string) bool) (list []workflows.BulkProgress, _ error) {
+func List(v *core.View, shows func(workflow string) bool) (list []run.BulkProgress, _ error) {
 	all, err := All(v)
 	for _, b := range all {
 		if !shows(b.Workflow) {
@@ -370,6 +370,6 @@ func List(v *core.View, shows func(workflow string) bool) (list []workflows.Bulk
 		}
 		list = append(list, b.BulkProgress)
 	}
-	slices.SortFunc(list, func(a, b workflows.BulkProgress) int { return cmp.Compare(b.Number, a.Number) })
+	slices.SortFunc(list, func(a, b run.BulkProgress) int { return cmp.Compare(b.Number, a.Number) })
 	return list, err
 }

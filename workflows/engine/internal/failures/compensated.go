@@ -5,9 +5,9 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // A run that starts with the same cause and input as an earlier run gets the same effect ids. If the earlier run has

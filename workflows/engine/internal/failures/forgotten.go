@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
@@ -45,7 +45,7 @@ func DismissForgotten(tx *core.Tx, o runop.DismissForgotten) ([]byte, error) {
 
 // ListForgotten returns, for each workflow, how many failed runs retention has deleted before anybody dealt with them.
 // The callback selects the workflows to include.
-func ListForgotten(v *core.View, shows func(workflow string) bool) (list []workflows.ForgottenFailures, _ error) {
+func ListForgotten(v *core.View, shows func(workflow string) bool) (list []run.ForgottenFailures, _ error) {
 	it := v.Scan(rows.Table, []byte{rows.KindForgotten}, []byte{rows.KindForgotten + 1}, false)
 	defer it.Close()
 	for it.Next() {
@@ -54,7 +54,7 @@ func ListForgotten(v *core.View, shows func(workflow string) bool) (list []workf
 			return nil, err
 		}
 		if workflow := string(it.Key()[1:]); shows(workflow) {
-			list = append(list, workflows.ForgottenFailures{Workflow: workflow, Runs: runs, Last: time.Unix(0, int64(stamp))})
+			list = append(list, run.ForgottenFailures{Workflow: workflow, Runs: runs, Last: time.Unix(0, int64(stamp))})
 		}
 	}
 	return list, it.Err()

@@ -6,10 +6,10 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // fieldUnfinished names the index of ended runs that have left work undone, such as a compensation. Runs that have

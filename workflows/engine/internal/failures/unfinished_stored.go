@@ -2,8 +2,8 @@ package failures
 
 import (
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // passByKind is PassUnfinished for the entries from before feature.UnfinishedStays.

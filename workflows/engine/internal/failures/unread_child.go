@@ -5,10 +5,10 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // A child's failure is listed with its parent, if the parent never reads it.
@@ -19,10 +19,10 @@ import (
 // CountUnreadFailure makes sure that a person sees a child's failure that the parent never read. If the ending parent's
 // unread input e is such a failure, it is added to the parent's list of unfinished work.
 func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
-	if string(e.Kind) != workflows.KindChildFailed || tx.Feature() < feature.KeepFailures {
+	if string(e.Kind) != run.KindChildFailed || tx.Feature() < feature.KeepFailures {
 		return nil
 	}
-	if s := workflows.Status(jsonread.TextIn(e.Data, "status")); s != workflows.Failed && s != workflows.TimedOut {
+	if s := run.Status(jsonread.TextIn(e.Data, "status")); s != run.Failed && s != run.TimedOut {
 		return nil
 	}
 	list, err := UnfinishedOf(tx, r)
@@ -30,14 +30,14 @@ func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
 		return err
 	}
 	if last := len(list) - 1; last < 0 || list[last].Kind != unfinished.ChildFailureUnread || list[last].Name != "" {
-		list = append(list, workflows.Unfinished{Kind: unfinished.ChildFailureUnread})
+		list = append(list, run.Unfinished{Kind: unfinished.ChildFailureUnread})
 	}
 	list[len(list)-1].Count++
 	PutUnfinished(tx, r, list)
 	return nil
 }
 
-func isUnreadFailure(u workflows.Unfinished) bool { return u.Kind == unfinished.ChildFailureUnread }
+func isUnreadFailure(u run.Unfinished) bool { return u.Kind == unfinished.ChildFailureUnread }
 
 func passesUnreadFailure(r *rows.Run) bool {
 	return r.Marked(rows.MarkRules7|rows.MarkRepeatsUnread) && !r.Marked(rows.MarkDismissed)
@@ -78,7 +78,7 @@ func keepInherited(r *rows.Run, stored, reported rows.UnfinishedWork) rows.Unfin
 	if !r.Marked(rows.MarkRepeatsUnread) || i < 0 {
 		return nil
 	}
-	if slices.ContainsFunc(reported, func(u workflows.Unfinished) bool { return isUnreadFailure(u) && covers(stored[i], u.Name) }) {
+	if slices.ContainsFunc(reported, func(u run.Unfinished) bool { return isUnreadFailure(u) && covers(stored[i], u.Name) }) {
 		r.Marks &^= rows.MarkRepeatsUnread
 		return nil
 	}
@@ -86,11 +86,11 @@ func keepInherited(r *rows.Run, stored, reported rows.UnfinishedWork) rows.Unfin
 }
 
 // covers reports whether an item may stand for a child of the given workflow.
-func covers(u workflows.Unfinished, workflow string) bool { return u.Name == "" || u.Name == workflow }
+func covers(u run.Unfinished, workflow string) bool { return u.Name == "" || u.Name == workflow }
 
 // RepeatChild is called when r starts a child. That child takes the place of one inherited failure of its workflow.
 func RepeatChild(tx *core.Tx, r, child *rows.Run) error {
-	return changeInherited(tx, r, func(u *workflows.Unfinished) {
+	return changeInherited(tx, r, func(u *run.Unfinished) {
 		if covers(*u, string(child.Type)) {
 			u.Count--
 		}
@@ -99,10 +99,10 @@ func RepeatChild(tx *core.Tx, r, child *rows.Run) error {
 
 // DropInherited is called when r succeeds, and so has no need for the children that it has not repeated.
 func DropInherited(tx *core.Tx, r *rows.Run) error {
-	return changeInherited(tx, r, func(u *workflows.Unfinished) { u.Count = 0 })
+	return changeInherited(tx, r, func(u *run.Unfinished) { u.Count = 0 })
 }
 
-func changeInherited(tx *core.Tx, r *rows.Run, change func(*workflows.Unfinished)) error {
+func changeInherited(tx *core.Tx, r *rows.Run, change func(*run.Unfinished)) error {
 	if !r.Marked(rows.MarkRepeatsUnread) {
 		return nil
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -26,7 +26,7 @@ type Unresolved struct {
 	ID       string
 	Number   uint64
 	Workflow string
-	State    workflows.FailureState
+	State    run.FailureState
 	Error    string // the error message, shortened by history.CutText
 	Step     string // the name of the failing step, if the run has not ended
 	// Unfinished describes the work that an ended run has left undone.
@@ -81,12 +81,12 @@ func MayFail() (prefixes [][]byte) {
 }
 
 // FailureState returns the state of a run's unresolved failure, or "" if the run has none.
-func FailureState(v *core.View, r *rows.Run) (workflows.FailureState, error) {
+func FailureState(v *core.View, r *rows.Run) (run.FailureState, error) {
 	switch {
 	case r.Status == rows.StatusRunning && r.Is(rows.FlagBlocked), IsCanceledButPaused(r):
-		return workflows.FailurePaused, nil
+		return run.FailurePaused, nil
 	case r.Marked(rows.MarkFailing):
-		return workflows.FailureRetrying, nil
+		return run.FailureRetrying, nil
 	}
 	return EndedState(func(key []byte) ([]byte, error) { return v.Get(rows.Table, key) }, r)
 }
@@ -120,7 +120,7 @@ func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 			return u, err
 		}
 		u.Unfinished = left.Summary()
-		if state == workflows.FailureUnfinished {
+		if state == run.FailureUnfinished {
 			text := u.Unfinished
 			u.OnlyInterrupted = left.OnlyInterrupted()
 			if u.OnlyInterrupted && hasSucceededUndisturbed(r) {
@@ -133,11 +133,11 @@ func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 		o, err := rows.OutcomeOf(v, number)
 		if len(o.Failure) > 0 {
 			u.ErrorType, u.Error = jsonread.TextIn(o.Failure, "type"), history.CutText(history.ErrorText(o.Failure))
-			u.Blamed = u.ErrorType == workflows.ErrorWorkerLost && hasBlame(v, r)
+			u.Blamed = u.ErrorType == run.ErrorWorkerLost && hasBlame(v, r)
 		}
 		return u, err
 	}
-	if state == workflows.FailurePaused {
+	if state == run.FailurePaused {
 		p := LastPause(v, r)
 		if !r.Is(rows.FlagBlocked) {
 			u.Time, u.ErrorType, u.Error = p.stamp, "canceled", "canceled while paused: the run ends, and compensates, only when you resume it"
@@ -152,7 +152,7 @@ func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 	f, err := FirstFailing(v, number)
 	u.Step, u.Error = f.Name, f.Error
 	u.ErrorType, _, _ = strings.Cut(f.Error, ": ")
-	u.Blamed = u.ErrorType == workflows.ErrorWorkerLost && hasBlame(v, r)
+	u.Blamed = u.ErrorType == run.ErrorWorkerLost && hasBlame(v, r)
 	return u, err
 }
 
@@ -161,12 +161,12 @@ func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 func hasBlame(v *core.View, r *rows.Run) bool {
 	const maxRead = 100
 	records := v.Journal().Read(log.Query{
-		Stream: workflows.HistoryStream(string(r.ID)), Types: []string{workflows.HistoryPrefix + workflows.KindStepFailed}, From: r.Pin, Reverse: true,
+		Stream: run.HistoryStream(string(r.ID)), Types: []string{run.HistoryPrefix + run.KindStepFailed}, From: r.Pin, Reverse: true,
 	})
 	defer records.Close()
 	for n := 0; n < maxRead && records.Next(); n++ {
 		revision := records.Record().Revision
-		if !slices.ContainsFunc(r.History, func(h workflows.Range) bool { return h.From <= revision && revision <= h.To }) {
+		if !slices.ContainsFunc(r.History, func(h run.Range) bool { return h.From <= revision && revision <= h.To }) {
 			continue // the event belongs to another run with the same id
 		}
 		if e, err := event.DecodeEvent(records.Record().Event); err == nil && jsonread.TextIn(e.Data, "suspect") == "blamed" {
@@ -192,7 +192,7 @@ func (p PauseEvent) BySignal() bool { return p.reason == "invalid signal" }
 func LastPause(v *core.View, r *rows.Run) PauseEvent {
 	unread := PauseEvent{reason: "its history cannot be read"}
 	records := v.Journal().Read(log.Query{
-		Stream: workflows.HistoryStream(string(r.ID)), Types: []string{workflows.HistoryPrefix + workflows.KindPaused}, From: r.Pin, Reverse: true,
+		Stream: run.HistoryStream(string(r.ID)), Types: []string{run.HistoryPrefix + run.KindPaused}, From: r.Pin, Reverse: true,
 	})
 	defer records.Close()
 	if !records.Next() {

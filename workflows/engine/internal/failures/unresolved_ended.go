@@ -3,22 +3,22 @@ package failures
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // EndedState is like FailureState, for a run that has ended. The state machine uses it to count the failed runs that
 // retention deletes. All nodes must count alike, so a change to this function needs a feature level.
-func EndedState(get func(key []byte) ([]byte, error), r *rows.Run) (workflows.FailureState, error) {
+func EndedState(get func(key []byte) ([]byte, error), r *rows.Run) (run.FailureState, error) {
 	switch counts, err := ErrorCounts(get, r); {
 	case err != nil:
 		return "", err
 	case counts && r.Status == rows.StatusTimedOut:
-		return workflows.FailureTimedOut, nil
+		return run.FailureTimedOut, nil
 	case counts:
-		return workflows.FailureFailed, nil
+		return run.FailureFailed, nil
 	case r.LeftUnfinished() && !r.Marked(rows.MarkDismissed):
-		return workflows.FailureUnfinished, nil
+		return run.FailureUnfinished, nil
 	}
 	return "", nil
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -56,9 +56,9 @@ func NumberList(list []uint64) []byte {
 
 // ChildEnd returns the kind and data of the message that tells a parent run how its child ended.
 func ChildEnd(seq uint64, s rows.Status, o rows.Outcome) (kind string, data []byte) {
-	kind = workflows.KindChildFailed
+	kind = run.KindChildFailed
 	if s == rows.StatusCompleted {
-		kind = workflows.KindChildCompleted
+		kind = run.KindChildCompleted
 	}
 	var end jsonwrite.Object
 	return kind, end.Number("seq", seq).Text("status", []byte(s.String())).JSON("result", o.Result).JSON("error", o.Failure).Done()

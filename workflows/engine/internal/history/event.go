@@ -8,8 +8,8 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -41,7 +41,7 @@ func EncodeEvent(r *rows.Run, again uint64, kind string, at int64, data, attribu
 	b = wire.AppendBytes(b, ceID, appendEventID(space[:0], r, again))
 	b = wire.AppendBytes(b, ceSource, AppendSource(space[:0], r.Type))
 	b = wire.AppendBytes(b, ceSpecVersion, "1.0")
-	b = wire.AppendBytes(b, ceType, append(append(space[:0], workflows.HistoryPrefix...), kind...))
+	b = wire.AppendBytes(b, ceType, append(append(space[:0], run.HistoryPrefix...), kind...))
 	b = AppendTextAttribute(b, event.AttrCorrelation, r.Correlated())
 	if data != nil {
 		b = AppendTextAttribute(b, "datacontenttype", []byte("application/json"))

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 )
 
@@ -33,21 +33,21 @@ type BegunStep struct {
 // which will become an event later.
 func (s *Begun) Add(at event.Revision, kind string, data []byte) {
 	switch kind {
-	case workflows.KindWorkerLost:
+	case run.KindWorkerLost:
 		for i := range s.Steps {
 			// An at-most-once step ends here, and nobody knows whether it took effect.
 			s.Steps[i].Ended = s.Steps[i].Ended || s.Steps[i].once
 		}
-	case workflows.KindReset:
+	case run.KindReset:
 		failures := ReadRecord(data).Failures
 		for i := range s.Steps {
 			s.Steps[i].Ended = s.Steps[i].Ended && !slices.Contains(failures, uint64(s.Steps[i].last))
 		}
-	case workflows.KindTimerCanceled: // The timer may be the retry delay of a step.
+	case run.KindTimerCanceled: // The timer may be the retry delay of a step.
 		if i, ok := s.BySeq[ReadRecord(data).Seq]; ok {
 			s.Steps[i].Ended = true
 		}
-	case workflows.KindStepResolved:
+	case run.KindStepResolved:
 		r := ReadRecord(data)
 		if r.Seq == 0 {
 			if i := slices.IndexFunc(s.Steps, func(b BegunStep) bool { return !b.Ended && b.Name == r.Name }); i >= 0 {
@@ -57,12 +57,12 @@ func (s *Begun) Add(at event.Revision, kind string, data []byte) {
 		}
 		b := s.step(&r)
 		b.last, b.Ended = at, true
-	case workflows.KindStepStarted, workflows.KindStepHeartbeat, workflows.KindStepFailed, workflows.KindStepCompleted:
+	case run.KindStepStarted, run.KindStepHeartbeat, run.KindStepFailed, run.KindStepCompleted:
 		r := ReadRecord(data)
 		b := s.step(&r)
 		b.last, b.Attempt = at, jsonread.NumberOf(data, "attempt")
-		b.once = kind == workflows.KindStepStarted || b.once && kind == workflows.KindStepHeartbeat
-		b.Ended = kind == workflows.KindStepCompleted || kind == workflows.KindStepFailed && !r.Retries && !r.Blocks
+		b.once = kind == run.KindStepStarted || b.once && kind == run.KindStepHeartbeat
+		b.Ended = kind == run.KindStepCompleted || kind == run.KindStepFailed && !r.Retries && !r.Blocks
 	}
 }
 

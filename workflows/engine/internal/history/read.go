@@ -6,8 +6,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -19,7 +19,7 @@ func EachEvent(v *core.View, r *rows.Run, f func(event.Revision, *event.Event) e
 
 // EachRecord is like EachEvent, but also gives f the journal's record of each event, with its position.
 func EachRecord(v *core.View, r *rows.Run, f func(*log.Record, *event.Event) error) error {
-	records := v.Journal().Read(log.Query{Stream: workflows.HistoryStream(string(r.ID)), From: r.Pin})
+	records := v.Journal().Read(log.Query{Stream: run.HistoryStream(string(r.ID)), From: r.Pin})
 	defer records.Close()
 	for rest := r.History; len(rest) > 0 && records.Next(); {
 		got := records.Record()

@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/attr"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -56,7 +56,7 @@ func (b conditionBuilder) addValue(c *condition, t filter.Token, types []attr.Ty
 	if c.field == fieldOfStatus && c.op == filter.Equal {
 		written := t.Text
 		t.Text = strings.ToLower(t.Text) // The API's JSON writes statuses in capitals.
-		if t.Text != pausedStatus && !slices.Contains(rows.Statuses[1:], workflows.Status(t.Text)) {
+		if t.Text != pausedStatus && !slices.Contains(rows.Statuses[1:], run.Status(t.Text)) {
 			return t.Errorf("there is no status %q; there are %s", written, statusNames())
 		}
 	}

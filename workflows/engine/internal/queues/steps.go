@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
@@ -35,7 +35,7 @@ func (p *Permits) AskPermit(r *rows.Run, c runop.AskPermit, data []byte) error {
 		q, err = p.Declared(&c.Queue)
 	}
 	if refused, ok := errors.AsType[*event.Error](err); ok {
-		rows.Deliver(p.tx, r, workflows.KindPermitRefused, history.RefusalData(c.Seq, refused))
+		rows.Deliver(p.tx, r, run.KindPermitRefused, history.RefusalData(c.Seq, refused))
 		return nil
 	} else if err != nil {
 		return err
@@ -51,7 +51,7 @@ func (p *Permits) AskPermit(r *rows.Run, c runop.AskPermit, data []byte) error {
 }
 
 func (p *Permits) deliverGrant(r *rows.Run, c *queuerows.Claim, expires bool) {
-	rows.Deliver(p.tx, r, workflows.KindPermitGranted, grantData(c, expires))
+	rows.Deliver(p.tx, r, run.KindPermitGranted, grantData(c, expires))
 	c.Entry = r.Last
 }
 
@@ -103,7 +103,7 @@ func (p *Permits) WithdrawGrants(r *rows.Run) (holds bool, _ error) {
 // expireGrant replaces a pending permit by one that has expired long ago, which every worker rejects. The input cannot
 // be deleted, because a run's inputs have consecutive numbers.
 func (p *Permits) expireGrant(r *rows.Run, c *queuerows.Claim) {
-	e := rows.Entry{Kind: []byte(workflows.KindPermitGranted), Data: grantData(c, true)}
+	e := rows.Entry{Kind: []byte(run.KindPermitGranted), Data: grantData(c, true)}
 	p.tx.Put(rows.PairKey(rows.KindEntry, r.Number, c.Entry), e.Append(nil))
 }
 

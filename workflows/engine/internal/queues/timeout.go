@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
@@ -50,10 +50,10 @@ func (p *Permits) ClaimTimerFired(r *rows.Run, number, seq uint64) error {
 
 func (p *Permits) refuseOverdue(r *rows.Run, c *queuerows.Claim) error {
 	var data jsonwrite.Object
-	data.Number("seq", c.Seq).JSON("error", history.Failure(workflows.ErrorTimeout, "the step's total time is over in queue "+string(c.Queue)))
+	data.Number("seq", c.Seq).JSON("error", history.Failure(run.ErrorTimeout, "the step's total time is over in queue "+string(c.Queue)))
 	if c.Pauses {
 		data.JSON("blocks", []byte("true"))
 	}
-	rows.Deliver(p.tx, r, workflows.KindPermitRefused, data.Done())
+	rows.Deliver(p.tx, r, run.KindPermitRefused, data.Done())
 	return p.DropPermit(r, c.Seq)
 }

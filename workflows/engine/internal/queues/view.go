@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -36,7 +36,7 @@ func viewKey(v *core.View, q *queuerows.Queue, name []byte) (*queuerows.Key, err
 }
 
 // List returns all queues in the order of their names, without their keys.
-func List(v *core.View) (list []workflows.QueueStatus, _ error) {
+func List(v *core.View) (list []run.QueueStatus, _ error) {
 	it := v.Scan(rows.Table, []byte{rows.KindQueue}, []byte{rows.KindQueue + 1}, false)
 	defer it.Close()
 	for it.Next() {
@@ -53,10 +53,10 @@ func List(v *core.View) (list []workflows.QueueStatus, _ error) {
 	return list, it.Err()
 }
 
-func queueStatus(q *queuerows.Queue, v *core.View) (workflows.QueueStatus, error) {
-	s := workflows.QueueStatus{
+func queueStatus(q *queuerows.Queue, v *core.View) (run.QueueStatus, error) {
+	s := run.QueueStatus{
 		Name: string(q.Name), Paused: q.Paused, PausedBy: q.PausedBy, Held: q.Held, Waiting: q.Waiting, Suspended: q.Suspended, Granted: q.Granted,
-		Limits: workflows.Limits{
+		Limits: run.Limits{
 			AtOnce: int(q.Limits[queuerows.LimitAtOnce]), AtOncePerKey: int(q.Limits[queuerows.LimitAtOncePerKey]),
 			Rate: int(q.Limits[queuerows.LimitRate]), RatePerKey: int(q.Limits[queuerows.LimitRatePerKey]), Per: time.Duration(q.Per()),
 			MaxWaiting: int(q.MaxWaiting()), AlarmAfter: time.Duration(cmp.Or(int64(q.Limits[queuerows.LimitAlarmAfter]), queuerows.DefaultAlarmAfter)),
@@ -76,10 +76,10 @@ func queueStatus(q *queuerows.Queue, v *core.View) (workflows.QueueStatus, error
 }
 
 // Describe returns a queue with one key, or with its busiest keys if key is empty.
-func Describe(v *core.View, name, key string) (workflows.QueueStatus, error) {
+func Describe(v *core.View, name, key string) (run.QueueStatus, error) {
 	q, err := viewQueue(v, []byte(name))
 	if err != nil {
-		return workflows.QueueStatus{}, err
+		return run.QueueStatus{}, err
 	}
 	s, err := queueStatus(q, v)
 	names := []string{key}
@@ -91,12 +91,12 @@ func Describe(v *core.View, name, key string) (workflows.QueueStatus, error) {
 		if err != nil {
 			return s, err
 		}
-		s.Keys = append(s.Keys, workflows.KeyStatus{
+		s.Keys = append(s.Keys, run.KeyStatus{
 			Key: name, Held: k.Held, Waiting: k.Waiting(),
-			Limits: workflows.KeyLimits{AtOnce: int(k.Limits[queuerows.KeyAtOnce]), Rate: int(k.Limits[queuerows.KeyRate]), Weight: int(k.Limits[queuerows.KeyWeight])},
+			Limits: run.KeyLimits{AtOnce: int(k.Limits[queuerows.KeyAtOnce]), Rate: int(k.Limits[queuerows.KeyRate]), Weight: int(k.Limits[queuerows.KeyWeight])},
 		})
 	}
-	slices.SortStableFunc(s.Keys, func(a, b workflows.KeyStatus) int {
+	slices.SortStableFunc(s.Keys, func(a, b run.KeyStatus) int {
 		return cmp.Or(cmp.Compare(b.Waiting, a.Waiting), cmp.Compare(b.Held, a.Held))
 	})
 	s.Keys = s.Keys[:min(len(s.Keys), maxKeysShown)]
@@ -126,7 +126,7 @@ func someKeys(q *queuerows.Queue, v *core.View) (names []string, _ error) {
 
 // PermitsOfRun returns the permits that a run and its steps have or wait for. A permit is a queue's permission to
 // start.
-func PermitsOfRun(v *core.View, number uint64, now int64) (list []workflows.Permit, _ error) {
+func PermitsOfRun(v *core.View, number uint64, now int64) (list []run.Permit, _ error) {
 	r, err := rows.ViewRun(v, number)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func PermitsOfRun(v *core.View, number uint64, now int64) (list []workflows.Perm
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, workflows.Permit{
+		list = append(list, run.Permit{
 			Queue: string(c.Queue), Key: string(c.Key), Priority: int(c.Priority), Seq: c.Seq,
 			Since: time.Unix(0, int64(c.Since)).UTC(), Held: c.State == queuerows.ClaimHolds, Why: why,
 		})

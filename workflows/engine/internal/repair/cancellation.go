@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -29,8 +29,8 @@ type cancellation struct {
 // add processes the next history event. It also takes the revision of the previous event, not counting events that a
 // replay ignores.
 func (c *cancellation) add(last event.Revision, e *event.Event) {
-	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
-	if kind == workflows.KindCancelRequested && c.before == 0 {
+	kind := strings.TrimPrefix(e.Type, run.HistoryPrefix)
+	if kind == run.KindCancelRequested && c.before == 0 {
 		c.before, c.time, c.cleanup = last, e.Time, map[uint64]bool{}
 	}
 	for call := range ids.CallsOf(e) {
@@ -38,15 +38,15 @@ func (c *cancellation) add(last event.Revision, e *event.Event) {
 		c.addOperation(call.Seq)
 	}
 	switch {
-	case kind == workflows.KindReset && c.before != 0:
+	case kind == run.KindReset && c.before != 0:
 		c.cleanup[0] = true // The reset may have removed cleanup work, so assume that there was some.
-	case kind == workflows.KindTimerCanceled, kind == workflows.KindEventDropped:
+	case kind == run.KindTimerCanceled, kind == run.KindEventDropped:
 		delete(c.cleanup, jsonread.NumberOf(e.Data, "seq"))
 	case outcomes[kind], openings[kind] != "":
 		r := history.ReadRecord(e.Data)
 		c.addOperation(r.Seq)
 		begunBefore := !c.exact && !r.Started.IsZero() && r.Started.Before(c.time)
-		if begunBefore || kind == workflows.KindStepFailed && r.ErrorType == workflows.ErrorCanceled {
+		if begunBefore || kind == run.KindStepFailed && r.ErrorType == run.ErrorCanceled {
 			delete(c.cleanup, r.Seq)
 		}
 	}
@@ -72,7 +72,7 @@ func (c *cancellation) onlyStopped(r *rows.Run) bool {
 // takes over, together with the timers and waits that followed the cancel.
 func (c *cancellation) takeBack(open *openWork) {
 	open.canceling = false
-	open.later = slices.DeleteFunc(open.later, func(e rows.Entry) bool { return string(e.Kind) == workflows.KindCancelRequested })
+	open.later = slices.DeleteFunc(open.later, func(e rows.Entry) bool { return string(e.Kind) == run.KindCancelRequested })
 	for _, o := range open.ops {
 		o.closed = o.closed || o.seq > c.asked && o.sort != sortStep
 	}
@@ -83,7 +83,7 @@ func (c *cancellation) takeBack(open *openWork) {
 func (n *ending) failuresAroundCancel() (list []failedWork) {
 	for i, f := range n.failures {
 		reaction := n.cutAfter(f.revision)
-		unseen := i >= n.quiet && f.kind != workflows.KindWorkerLost && (reaction == 0 || reaction >= n.cancel.before)
+		unseen := i >= n.quiet && f.kind != run.KindWorkerLost && (reaction == 0 || reaction >= n.cancel.before)
 		if f.revision > n.cancel.before || unseen {
 			list = append(list, f)
 		}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -98,7 +98,7 @@ func (p *planner) retryChild(parent *rows.Run, open *openWork, o *operation, chi
 			return p.restartChild(parent, open, o, child, "has compensated")
 		case p.differs(child):
 			return k, nil
-		case len(doubtful) > 0 && p.ask.Accept&workflows.RiskRepeat != 0 && len(p.ask.Results) == 0 && !p.verdicts[child.Number].unheard:
+		case len(doubtful) > 0 && p.ask.Accept&run.RiskRepeat != 0 && len(p.ask.Results) == 0 && !p.verdicts[child.Number].unheard:
 			return p.restartChild(parent, open, o, child, "did more work after its failure")
 		case len(doubtful) > 0:
 			return p.decideChild(parent, open, o, "did more work after its failure, and can only start again from its beginning"), nil
@@ -208,7 +208,7 @@ func (p *planner) checkIDNotReused(r, ancestor *rows.Run) error {
 	}
 	last, err := rows.FindRun(p.v, rows.Target{ID: ancestor.ID})
 	if err == nil && last.Number != ancestor.Number {
-		p.risk(workflows.RiskReplaced, r, "run %s works for %s, and a later run with that id may have done its work", r.Name(), ancestor.Name())
+		p.risk(run.RiskReplaced, r, "run %s works for %s, and a later run with that id may have done its work", r.Name(), ancestor.Name())
 	}
 	return err
 }
@@ -221,7 +221,7 @@ func (p *planner) checkNotCutOff(r, child, parent *rows.Run) error {
 	}
 	wanted := false
 	err := history.EachRecord(p.v, parent, func(at *log.Record, e *event.Event) error {
-		wanted = wanted || at.Position < child.Pin && e.Type == workflows.HistoryPrefix+workflows.KindChildStarted && jsonread.NumberOf(e.Data, "seq") == child.Seq
+		wanted = wanted || at.Position < child.Pin && e.Type == run.HistoryPrefix+run.KindChildStarted && jsonread.NumberOf(e.Data, "seq") == child.Seq
 		return nil
 	})
 	if err == nil && !wanted {
@@ -230,12 +230,12 @@ func (p *planner) checkNotCutOff(r, child, parent *rows.Run) error {
 	return err
 }
 
-var closePolicies = map[workflows.ClosePolicy]uint64{
-	workflows.CloseCancel: runop.CloseCancel, workflows.CloseAbandon: runop.CloseAbandon, workflows.CloseDefault: runop.CloseDefault,
+var closePolicies = map[run.ClosePolicy]uint64{
+	run.CloseCancel: runop.CloseCancel, run.CloseAbandon: runop.CloseAbandon, run.CloseDefault: runop.CloseDefault,
 }
 
 func closePolicyOf(child *operation) uint64 {
-	return closePolicies[workflows.ClosePolicy(jsonread.TextIn(child.data, "on_close"))]
+	return closePolicies[run.ClosePolicy(jsonread.TextIn(child.data, "on_close"))]
 }
 
 // checkNotRestarted refuses the retry of r if its ancestor has started over, or will start over when the ancestor's own

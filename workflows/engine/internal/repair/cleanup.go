@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -17,7 +17,7 @@ import (
 // decide whether that work may run again.
 
 // confirm adds a risk to the plan, unless the user has allowed the work's repeat by naming it in Retry.Repeat.
-func (p *planner) confirm(kind workflows.Risks, r *rows.Run, name, why string) {
+func (p *planner) confirm(kind run.Risks, r *rows.Run, name, why string) {
 	if !slices.Contains(p.ask.Repeat, name) {
 		p.risk(kind, r, "%s", why)
 	}
@@ -98,7 +98,7 @@ func (p *planner) chooseOrCutCleanup(r *rows.Run, n *ending, step string) (cause
 		if n.cleanup.once[name] {
 			p.mustName(name, why)
 		} else {
-			p.confirm(workflows.RiskUndone, r, name, why)
+			p.confirm(run.RiskUndone, r, name, why)
 		}
 		p.repeats("step %s when the code comes to it again, with the same effect id if its input is the same", name)
 		p.runsAgain(name, false)
@@ -110,14 +110,14 @@ func (p *planner) chooseOrCutCleanup(r *rows.Run, n *ending, step string) (cause
 func (p *planner) cleanupAfter(r *rows.Run, f *failedWork) (cleanup, error) {
 	once, other := map[string]bool{}, false
 	err := history.EachEvent(p.v, r, func(at event.Revision, e *event.Event) error {
-		switch kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); {
+		switch kind := strings.TrimPrefix(e.Type, run.HistoryPrefix); {
 		case at <= f.revision:
-		case kind == workflows.KindReset, kind == workflows.KindUpdateCompleted:
+		case kind == run.KindReset, kind == run.KindUpdateCompleted:
 			other = true
 		case jsonread.NumberOf(e.Data, "seq") <= f.asked:
-		case kind == workflows.KindStepStarted, kind == workflows.KindStepCompleted, kind == workflows.KindStepFailed, kind == workflows.KindStepResolved:
+		case kind == run.KindStepStarted, kind == run.KindStepCompleted, kind == run.KindStepFailed, kind == run.KindStepResolved:
 			name := jsonread.TextIn(e.Data, "name")
-			once[name] = once[name] || kind == workflows.KindStepStarted
+			once[name] = once[name] || kind == run.KindStepStarted
 		case openings[kind] != "" && openings[kind] != sortStep && openings[kind] != sortTimer:
 			other = true
 		}

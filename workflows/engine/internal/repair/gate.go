@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // The planner only lists facts. This file is the gate, which alone decides whether a repair may go ahead:
@@ -32,9 +32,9 @@ type request struct {
 }
 
 // accepted returns the kinds of risk that the request accepts.
-func (ask *request) accepted() workflows.Risks {
+func (ask *request) accepted() run.Risks {
 	if ask.reset != nil {
-		return ask.Accept | workflows.RiskRepeat
+		return ask.Accept | run.RiskRepeat
 	}
 	return ask.Accept
 }
@@ -67,7 +67,7 @@ func (ask *request) command(run string) string {
 
 // judge decides about a plan. The request named needed is the one that accepts all facts of the plan.
 func (plan *Plan) judge(ask, needed request) {
-	var kinds workflows.Risks
+	var kinds run.Risks
 	plan.Unaccepted, kinds = ask.accepted().Left(plan.Risks)
 	plan.Command = needed.command(plan.run)
 	var facts []string
@@ -93,11 +93,11 @@ func (plan *Plan) refuse(facts []string, advice string) {
 }
 
 func (plan *Plan) pauseFacts() []string {
-	var asRisks []workflows.Risk
+	var asRisks []run.Risk
 	for _, p := range plan.Pauses {
-		asRisks = append(asRisks, workflows.Risk{Kind: workflows.RiskUnknown, Run: p.Run, Why: "run " + p.Run + " would be paused, because " + p.Why})
+		asRisks = append(asRisks, run.Risk{Kind: run.RiskUnknown, Run: p.Run, Why: "run " + p.Run + " would be paused, because " + p.Why})
 	}
-	return workflows.RiskUnknown.Reasons(asRisks)
+	return run.RiskUnknown.Reasons(asRisks)
 }
 
 func atMost(facts []string) []string {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -44,7 +44,7 @@ func (c *cutCheck) checkLostInputs() error {
 			l.resent[s]--
 			continue
 		}
-		c.risk(workflows.RiskDecided, c.r, "the child %s would start over without the signal %s that it has received, "+
+		c.risk(run.RiskDecided, c.r, "the child %s would start over without the signal %s that it has received, "+
 			"so that signal must be sent again", s.run, s.name)
 	}
 	return nil
@@ -58,13 +58,13 @@ func (p *planner) checkDroppedSignals(r *rows.Run) error {
 	}
 	var names []string
 	err := p.eachInput(r, p.ask.reset.Revision, func(kind string, data []byte) {
-		if kind == workflows.KindSignal {
+		if kind == run.KindSignal {
 			names = append(names, jsonread.TextIn(data, "name"))
 		}
 	})
 	if count := len(names); count > 1 {
 		slices.Sort(names)
-		p.risk(workflows.RiskDecided, r, "run %s would lose %d signals (%s), and not only the invalid one, so the others must be sent again",
+		p.risk(run.RiskDecided, r, "run %s would lose %d signals (%s), and not only the invalid one, so the others must be sent again",
 			r.ID, count, strings.Join(atMost(slices.Compact(names)), ", "))
 	}
 	return err
@@ -109,12 +109,12 @@ func (l *lostInputs) read(r *rows.Run, restarted []*operation, isChild bool) err
 	received := map[uint64]bool{}
 	err := l.eachInput(r, 0, func(kind string, data []byte) {
 		switch {
-		case kind == workflows.KindSignal && isChild:
+		case kind == run.KindSignal && isChild:
 			l.received = append(l.received, signalTo{string(r.ID), jsonread.TextIn(data, "name")})
-		case kind == workflows.KindEvent && jsonread.Member(data, "event").Kind != 0:
+		case kind == run.KindEvent && jsonread.Member(data, "event").Kind != 0:
 			received[jsonread.NumberOf(data, "seq")] = true
 			if typ, ok := awaited[jsonread.NumberOf(data, "seq")]; ok {
-				l.risk(workflows.RiskDecided, r, "run %s would forget the event %s at position %d and wait for a new one, "+
+				l.risk(run.RiskDecided, r, "run %s would forget the event %s at position %d and wait for a new one, "+
 					"so that event must be sent again when the run waits", r.ID, typ, jsonread.NumberOf(data, "position"))
 			}
 		}
@@ -134,7 +134,7 @@ func (l *lostInputs) checkMissedEvent(r *rows.Run, wait *operation) error {
 	}
 	found, _, err := l.searchAwaited(r, wait, uint64(wait.position))
 	if found != nil && len(found.Data) > 0 {
-		l.risk(workflows.RiskDecided, r, "run %s would miss the event %s at position %d, which came after its wait had ended, "+
+		l.risk(run.RiskDecided, r, "run %s would miss the event %s at position %d, which came after its wait had ended, "+
 			"so that event must be sent again when the run waits", r.ID, wait.name, found.Appended().Position)
 	}
 	return err
@@ -165,9 +165,9 @@ func (l *lostInputs) readWholeRun(child *rows.Run) (*rows.Run, error) {
 // history yet.
 func (p *planner) eachInput(r *rows.Run, after event.Revision, f func(kind string, data []byte)) error {
 	err := history.EachEvent(p.v, r, func(at event.Revision, e *event.Event) error {
-		switch kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); {
+		switch kind := strings.TrimPrefix(e.Type, run.HistoryPrefix); {
 		case at <= after:
-		case kind == workflows.KindUnhandled:
+		case kind == run.KindUnhandled:
 			f(jsonread.TextIn(e.Data, "kind"), jsonread.Member(e.Data, "data").Raw)
 		default:
 			f(kind, e.Data)

@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -32,17 +32,17 @@ const (
 
 // openings maps each kind of history event that begins an operation to the sort of that operation.
 var openings = map[string]string{
-	workflows.KindStepStarted: sortStep, workflows.KindPermitAsked: sortStep, workflows.KindTimerSet: sortTimer,
-	workflows.KindRequestSent: sortRequest, workflows.KindEventAwaited: sortWait, workflows.KindChildStarted: sortChild,
-	workflows.KindRunStarted: sortSpawn, workflows.KindSignalSent: sortSignal, workflows.KindEventDelayed: sortDelayed,
+	run.KindStepStarted: sortStep, run.KindPermitAsked: sortStep, run.KindTimerSet: sortTimer,
+	run.KindRequestSent: sortRequest, run.KindEventAwaited: sortWait, run.KindChildStarted: sortChild,
+	run.KindRunStarted: sortSpawn, run.KindSignalSent: sortSignal, run.KindEventDelayed: sortDelayed,
 }
 
 // outcomes are the kinds of events that end an operation or an attempt.
 var outcomes = map[string]bool{
-	workflows.KindStepCompleted: true, workflows.KindStepFailed: true, workflows.KindStepResolved: true,
-	workflows.KindPermitRefused: true, workflows.KindTimerFired: true, workflows.KindResponse: true,
-	workflows.KindRequestExpired: true, workflows.KindEvent: true, workflows.KindChildCompleted: true,
-	workflows.KindChildFailed: true, workflows.KindSendCompleted: true, workflows.KindSendFailed: true,
+	run.KindStepCompleted: true, run.KindStepFailed: true, run.KindStepResolved: true,
+	run.KindPermitRefused: true, run.KindTimerFired: true, run.KindResponse: true,
+	run.KindRequestExpired: true, run.KindEvent: true, run.KindChildCompleted: true,
+	run.KindChildFailed: true, run.KindSendCompleted: true, run.KindSendFailed: true,
 }
 
 // operation is the state of one step, timer, request, wait, child or send, according to the history.
@@ -96,7 +96,7 @@ type openWork struct {
 func readOpenWork(v *core.View, r *rows.Run, cut event.Revision, forgotten map[event.Revision]bool) (*openWork, error) {
 	w := &openWork{cut: cut, forgotten: forgotten, ops: map[uint64]*operation{}, attributes: map[string][]byte{}, changed: map[string][]byte{}}
 	return w, history.EachRecord(v, r, func(at *log.Record, e *event.Event) error {
-		w.add(at, strings.TrimPrefix(e.Type, workflows.HistoryPrefix), e.Data)
+		w.add(at, strings.TrimPrefix(e.Type, run.HistoryPrefix), e.Data)
 		w.stored.add(e)
 		return nil
 	})
@@ -124,16 +124,16 @@ func (w *openWork) forgets(errorType string) bool {
 func (w *openWork) add(at *log.Record, kind string, data []byte) {
 	kept := at.Revision <= w.cut
 	switch kind {
-	case workflows.KindStarted:
+	case run.KindStarted:
 		w.setAttributes(jsonread.Member(data, "attributes").Raw, true)
 		w.continues, _ = strconv.ParseUint(jsonread.TextIn(data, "continues"), 10, 64) // 0 if absent
-	case workflows.KindAttributesSet:
+	case run.KindAttributesSet:
 		w.setAttributes(data, kept)
-	case workflows.KindUnhandled:
+	case run.KindUnhandled:
 		if kind := jsonread.TextIn(data, "kind"); outcomes[kind] {
 			w.addOutcome(at, kind, jsonread.Member(data, "data").Raw)
 		}
-	case workflows.KindReset:
+	case run.KindReset:
 		if jsonread.Member(data, "retry").Kind == 0 && kept {
 			for _, o := range w.ops {
 				if !o.failed { // The reset did not repeat an operation whose failure it kept.
@@ -142,27 +142,27 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 				}
 			}
 		}
-	case workflows.KindUpdate, workflows.KindCancelRequested:
-		w.canceling = w.canceling || kind == workflows.KindCancelRequested
+	case run.KindUpdate, run.KindCancelRequested:
+		w.canceling = w.canceling || kind == run.KindCancelRequested
 		if !kept {
 			w.deliver(at.Stamp, kind, data)
 		}
-	case workflows.KindWorkerLost:
+	case run.KindWorkerLost:
 		for _, o := range w.ops {
 			if o.running && !o.closed {
 				o.running, o.failed = false, w.forgotten[at.Revision]
 				o.closed = kept && !o.failed
 			}
 		}
-	case workflows.KindTimerCanceled, workflows.KindRequestDropped, workflows.KindEventDropped:
+	case run.KindTimerCanceled, run.KindRequestDropped, run.KindEventDropped:
 		if o := w.ops[jsonread.NumberOf(data, "seq")]; o != nil && kept && !o.failed {
 			o.closed = true
 		}
-	case workflows.KindCallDropped:
+	case run.KindCallDropped:
 		if kept { // The number is free for the new code's call.
 			delete(w.ops, jsonread.NumberOf(data, "seq"))
 		}
-	case workflows.KindChildCanceled:
+	case run.KindChildCanceled:
 		if o := w.ops[jsonread.NumberOf(data, "seq")]; o != nil {
 			o.canceled, o.givenUp = o.canceled || kept, !kept
 			o.cancelAt = cmp.Or(o.cancelAt, at.Position)
@@ -191,7 +191,7 @@ func (w *openWork) addOpening(at *log.Record, kind string, data []byte) {
 		o.beganKept = at.Revision <= w.cut
 	}
 	o.closed, o.failed = false, false
-	if kind == workflows.KindStepStarted {
+	if kind == run.KindStepStarted {
 		o.once, o.running, o.unknown = true, true, true
 	}
 }
@@ -199,50 +199,50 @@ func (w *openWork) addOpening(at *log.Record, kind string, data []byte) {
 func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	r := history.ReadRecord(data)
 	o := w.operation(sortStep, data) // Only a step can have a result without an earlier event that begins it.
-	if kind == workflows.KindStepResolved && r.Seq == 0 {
+	if kind == run.KindStepResolved && r.Seq == 0 {
 		delete(w.ops, 0)
 		if i := slices.IndexFunc(w.open(), func(o *operation) bool { return o.sort == sortStep && o.name == r.Name }); i >= 0 {
 			o = w.open()[i]
 		}
 	}
 	o.running = false
-	o.succeeded = o.succeeded || kind == workflows.KindStepCompleted || kind == workflows.KindStepResolved && r.ErrorType == ""
-	o.losesSuccess = o.losesSuccess || o.closed && at.Revision > w.cut && (kind == workflows.KindStepCompleted || kind == workflows.KindChildCompleted)
-	o.refused = kind == workflows.KindChildFailed && slices.Contains(refusalsOfStart, r.ErrorType)
+	o.succeeded = o.succeeded || kind == run.KindStepCompleted || kind == run.KindStepResolved && r.ErrorType == ""
+	o.losesSuccess = o.losesSuccess || o.closed && at.Revision > w.cut && (kind == run.KindStepCompleted || kind == run.KindChildCompleted)
+	o.refused = kind == run.KindChildFailed && slices.Contains(refusalsOfStart, r.ErrorType)
 	if o.sort == sortSpawn {
 		o.run = jsonread.NumberOf(data, "run")
 	}
 	// An error that a person has set does not say what the step has done.
-	byPerson := kind == workflows.KindStepResolved && r.ErrorType != "" && jsonread.Member(data, "kept").Kind == 0
+	byPerson := kind == run.KindStepResolved && r.ErrorType != "" && jsonread.Member(data, "kept").Kind == 0
 	o.unknown = o.unknown && (byPerson || leavesDoubt(r.ErrorType))
 	switch {
 	case o.closed, o.settled:
-	case r.Retries, r.Blocks, kind == workflows.KindTimerFired && o.sort != sortTimer: // another attempt follows
+	case r.Retries, r.Blocks, kind == run.KindTimerFired && o.sort != sortTimer: // another attempt follows
 	case w.forgotten[at.Revision]:
 		o.failed, o.err = true, r.ErrorType
 	case at.Revision <= w.cut:
 		o.closed = true
-	case kind == workflows.KindStepCompleted, kind == workflows.KindStepFailed:
+	case kind == run.KindStepCompleted, kind == run.KindStepFailed:
 		var kept jsonwrite.Object
 		kept.Number("seq", o.seq).String("name", o.name).JSON("result", jsonread.Member(data, "result").Raw).JSON("error", jsonread.Member(data, "error").Raw)
 		kept.Number("revision", uint64(at.Revision)) // the step's output stays, although the retry cuts this event off
-		w.settle(o, at.Stamp, workflows.KindStepResolved, kept.JSON("kept", []byte("true")).Done())
-	case isFailure(kind, &r, data) && (o.givenUp || o.sort == sortRequest || kind == workflows.KindPermitRefused):
+		w.settle(o, at.Stamp, run.KindStepResolved, kept.JSON("kept", []byte("true")).Done())
+	case isFailure(kind, &r, data) && (o.givenUp || o.sort == sortRequest || kind == run.KindPermitRefused):
 		// The code will ask for this operation again.
 	default:
 		w.settle(o, at.Stamp, kind, data)
 	}
 }
 
-var refusalsOfStart = []string{workflows.ErrorExists, workflows.ErrorNotFound, workflows.ErrorQuota, workflows.ErrorInvalid}
+var refusalsOfStart = []string{run.ErrorExists, run.ErrorNotFound, run.ErrorQuota, run.ErrorInvalid}
 
 // leavesDoubt reports whether an attempt that failed with this type of error may have done its work.
 func leavesDoubt(typ string) bool {
 	switch typ {
-	case workflows.ErrorUnknown, workflows.ErrorTimeout, workflows.ErrorCanceled, workflows.ErrorWorkerLost:
+	case run.ErrorUnknown, run.ErrorTimeout, run.ErrorCanceled, run.ErrorWorkerLost:
 		// The attempt was interrupted.
 		return true
-	case workflows.ErrorInvalid, workflows.ErrorTooLarge, workflows.ErrorRefused:
+	case run.ErrorInvalid, run.ErrorTooLarge, run.ErrorRefused:
 		// The step may have run, and only its result or its effects were refused.
 		return true
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
@@ -19,10 +19,10 @@ type Plan struct {
 	Warnings []string
 	// Risks lists all ways in which the plan could do harm, such as by repeating work. Unaccepted lists the risks that
 	// the user has not accepted.
-	Risks, Unaccepted []workflows.Risk
+	Risks, Unaccepted []run.Risk
 
 	// Pauses lists the runs that the code of a connected worker would pause right after the repair.
-	Pauses []workflows.RepairPause
+	Pauses []run.RepairPause
 	// Unchecked is true if no worker has replayed one of the planned histories.
 	Unchecked bool
 
@@ -36,13 +36,13 @@ type Plan struct {
 	op      *runop.Reset
 	run     string // the run, as Command names it
 	preface string // says why the run cannot continue from its failure, if it starts over
-	listed  map[workflows.Risk]bool
+	listed  map[run.Risk]bool
 }
 
 // addRisks adds the risks that the plan does not have yet.
-func (plan *Plan) addRisks(risks ...workflows.Risk) {
+func (plan *Plan) addRisks(risks ...run.Risk) {
 	if plan.listed == nil {
-		plan.listed = map[workflows.Risk]bool{}
+		plan.listed = map[run.Risk]bool{}
 	}
 	for _, risk := range risks {
 		if !plan.listed[risk] {
@@ -93,7 +93,7 @@ type Retry struct {
 	// Preview is true if the plan is only displayed. The planner then skips the search for awaited events.
 	Preview bool
 	// Accept holds the kinds of risk that the user accepts, such as repeated work. Any other risk refuses the retry.
-	Accept workflows.Risks
+	Accept run.Risks
 	// Strict refuses a retry that no worker has replayed.
 	Strict bool
 }
@@ -108,7 +108,7 @@ type Reset struct {
 	// Repeat names the at-most-once steps that may run again.
 	Repeat []string
 	// Accept holds the kinds of risk that the user accepts. A reset always accepts that calls get new effect ids.
-	Accept workflows.Risks
+	Accept run.Risks
 	// Strict refuses a reset that no worker has replayed.
 	Strict bool
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -24,7 +24,7 @@ import (
 const trialTimeout = 5 * time.Second
 
 // Query sends a query to a worker that has the code of a run.
-type Query func(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *workflows.Error, error)
+type Query func(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *run.Error, error)
 
 // Overlaps reports whether continuing a run would break the overlap policy of the run's schedule.
 type Overlaps func(v *core.View, id string, chain uint64) (bool, error)
@@ -219,15 +219,15 @@ func (p *planner) planWholeReset(r *rows.Run) (err error) {
 		return err
 	}
 	if r.Parent != 0 && r.Status == rows.StatusCompleted {
-		p.risk(workflows.RiskUndone, r, "the parent of run %s keeps its first result, even if the new run fails or undoes that work", r.ID)
+		p.risk(run.RiskUndone, r, "the parent of run %s keeps its first result, even if the new run fails or undoes that work", r.ID)
 	}
 	switch err := p.checkStillWanted(r, r); {
 	case event.CodeOf(err) == event.CodeCheckFailed:
-		p.risk(workflows.RiskReplaced, r, "%s", event.AsError(err).Message)
+		p.risk(run.RiskReplaced, r, "%s", event.AsError(err).Message)
 	case err != nil:
 		return err
 	case p.wentOn != nil:
-		p.risk(workflows.RiskReplaced, r, "%s", p.whyReplaced(r))
+		p.risk(run.RiskReplaced, r, "%s", p.whyReplaced(r))
 	}
 	return nil
 }

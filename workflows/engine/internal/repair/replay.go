@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
@@ -26,7 +26,7 @@ func (p *planner) willReplay(r *rows.Run, op *runop.Reset) error {
 	if op != nil {
 		repair.Cut, repair.Failures, repair.Retry = op.Revision, op.Failures, op.Retry != nil
 		for _, child := range op.Children {
-			repair.Inputs = append(repair.Inputs, changes.Input{Kind: workflows.KindChildCompleted, Data: child})
+			repair.Inputs = append(repair.Inputs, changes.Input{Kind: run.KindChildCompleted, Data: child})
 		}
 	}
 	if repair.Retry {
@@ -70,9 +70,9 @@ func (plan *Plan) addReplay(r *replay, result changes.Replayed) {
 	case !result.Done:
 		plan.Unchecked = true
 	case result.Risk != "":
-		plan.addRisks(workflows.Risk{Kind: workflows.RiskRepeat, Run: r.id, Why: result.Risk})
+		plan.addRisks(run.Risk{Kind: run.RiskRepeat, Run: r.id, Why: result.Risk})
 	case result.Pause != "":
 		same, other := changes.Choices(result.Calls)
-		plan.Pauses = append(plan.Pauses, workflows.RepairPause{Run: r.id, Workflow: r.workflow, Why: result.Pause, SameWork: same, OtherWork: other})
+		plan.Pauses = append(plan.Pauses, run.RepairPause{Run: r.id, Workflow: r.workflow, Why: result.Pause, SameWork: same, OtherWork: other})
 	}
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
@@ -20,7 +20,7 @@ type ResetInfo struct {
 	Through event.Revision // the last revision of the run's history
 	// Signals lists the signals after the reset point, including unhandled signals. It is empty if the reset drops
 	// signals.
-	Signals []workflows.Signal
+	Signals []run.Signal
 	// Children holds the results of children that completed although the run was canceled. It is set only for a reset
 	// to just before the cancel. These children are not started again.
 	Children []string
@@ -46,20 +46,20 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 	children := map[uint64]bool{} // the children that were started up to the revision
 	isFirst, beforeCancel := true, false
 	err = history.EachEvent(v, r, func(at event.Revision, e *event.Event) error {
-		kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
+		kind := strings.TrimPrefix(e.Type, run.HistoryPrefix)
 		if at <= revision {
 			if r.Status != rows.StatusRunning && ends[kind] {
 				return event.Errorf(event.CodeInvalid, "revision %d: run %s had ended by then, at %d", revision, r.Name(), at)
 			}
-			if kind == workflows.KindChildStarted {
+			if kind == run.KindChildStarted {
 				seq, _ := history.SeqOf(e.Data)
 				children[seq] = true
 			}
 			return nil
 		}
-		beforeCancel = beforeCancel || isFirst && kind == workflows.KindCancelRequested
+		beforeCancel = beforeCancel || isFirst && kind == run.KindCancelRequested
 		isFirst = false
-		if seq, _ := history.SeqOf(e.Data); beforeCancel && kind == workflows.KindChildCompleted && children[seq] {
+		if seq, _ := history.SeqOf(e.Data); beforeCancel && kind == run.KindChildCompleted && children[seq] {
 			info.Children = append(info.Children, string(e.Data))
 			size += len(e.Data)
 			if size > maxResetBytes {
@@ -91,23 +91,23 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 
 // ends holds the kinds of events with which a workflow's code ends its run.
 var ends = map[string]bool{
-	workflows.KindCompleted: true, workflows.KindFailed: true, workflows.KindCanceled: true, workflows.KindContinued: true,
+	run.KindCompleted: true, run.KindFailed: true, run.KindCanceled: true, run.KindContinued: true,
 }
 
 // signalIn returns the signal that an event of a history is about.
-func signalIn(e *event.Event) (workflows.Signal, bool, error) {
+func signalIn(e *event.Event) (run.Signal, bool, error) {
 	data := e.Data
 	switch e.Type {
-	case workflows.HistoryPrefix + workflows.KindSignal:
-	case workflows.HistoryPrefix + workflows.KindUnhandled:
+	case run.HistoryPrefix + run.KindSignal:
+	case run.HistoryPrefix + run.KindUnhandled:
 		kind := jsonread.Member(data, "kind")
-		if kind.Kind != '"' || kind.Text() != workflows.KindSignal {
-			return workflows.Signal{}, false, nil
+		if kind.Kind != '"' || kind.Text() != run.KindSignal {
+			return run.Signal{}, false, nil
 		}
 		data = jsonread.Member(data, "data").Raw
 	default:
-		return workflows.Signal{}, false, nil
+		return run.Signal{}, false, nil
 	}
 	s, err := runop.ParseSignal(data)
-	return workflows.Signal{Name: string(s.Name), Input: s.Input}, err == nil, err
+	return run.Signal{Name: string(s.Name), Input: s.Input}, err == nil, err
 }

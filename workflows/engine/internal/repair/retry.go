@@ -9,14 +9,14 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 func (p *planner) planRetry(r, last *rows.Run) error {
@@ -48,7 +48,7 @@ func (p *planner) planRetry(r, last *rows.Run) error {
 	case cut == 0 && (n.more == "" && !n.compensated || p.ask.Step != "" || len(p.ask.Results) > 0):
 		return notRetried(r.Name(), p.ask.Step, n.more)
 	case p.wentOn != nil:
-		p.confirm(workflows.RiskReplaced, r, string(r.ID), p.whyReplaced(r))
+		p.confirm(run.RiskReplaced, r, string(r.ID), p.whyReplaced(r))
 	}
 	if cut == 0 {
 		return p.startOver(r, notRetried(r.Name(), p.ask.Step, n.more))
@@ -100,7 +100,7 @@ func (p *planner) planContinuation(r *rows.Run, n *ending, causes []failedWork, 
 	p.plan.op, err = p.continueRun(r, n, causes, cut)
 	for _, name := range slices.Sorted(maps.Keys(p.ask.Results)) {
 		if !slices.Contains(p.resolved, name) {
-			p.risk(workflows.RiskUnknown, r, "the result for %s belongs to no failed or doubtful work of run %s, so the work that it means could run again", name, r.ID)
+			p.risk(run.RiskUnknown, r, "the result for %s belongs to no failed or doubtful work of run %s, so the work that it means could run again", name, r.ID)
 		}
 	}
 	return err
@@ -112,8 +112,8 @@ func (p *planner) planPaused(r *rows.Run) error {
 		return event.Errorf(event.CodeCheckFailed, "run %s has not failed; give its step a result with 'edri workflow complete'", r.Name())
 	}
 	// Unless the user accepts it, only the replay can show whether the code still has this risk.
-	if why := failures.LastPause(p.v, r).Risk; why != "" && p.ask.Accept&workflows.RiskRepeat != 0 {
-		p.risk(workflows.RiskRepeat, r, "%s", why)
+	if why := failures.LastPause(p.v, r).Risk; why != "" && p.ask.Accept&run.RiskRepeat != 0 {
+		p.risk(run.RiskRepeat, r, "%s", why)
 	}
 	open, err := readOpenWork(p.v, r, r.History[len(r.History)-1].To, nil)
 	for _, o := range open.open() {
@@ -155,7 +155,7 @@ func (p *planner) checkRetry(r, last *rows.Run) (err error) {
 		err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.Name())
 	case last.Number != r.Number:
 		p.older = true
-		p.risk(workflows.RiskReplaced, r, "run %s is not the last of its id, and a later run may have done its work", r.Name())
+		p.risk(run.RiskReplaced, r, "run %s is not the last of its id, and a later run may have done its work", r.Name())
 		if last.Status == rows.StatusRunning {
 			err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id: retry it when %s has ended", r.Name(), last.Name())
 		}

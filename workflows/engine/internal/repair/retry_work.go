@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -33,7 +33,7 @@ func (p *planner) continueOperation(r *rows.Run, open *openWork, o *operation) (
 		if due > time.Now().UnixNano() {
 			return runop.KeptWork{Mode: runop.KeptTimer, Value: uint64(due)}, nil
 		}
-		open.settle(o, due, workflows.KindTimerFired, history.SeqData(o.seq))
+		open.settle(o, due, run.KindTimerFired, history.SeqData(o.seq))
 	case o.sort == sortWait:
 		return p.continueWait(r, open, o)
 	case o.sort == sortChild:
@@ -46,7 +46,7 @@ func (p *planner) continueOperation(r *rows.Run, open *openWork, o *operation) (
 	case o.failed:
 		p.repeats("%s %s, which was refused", o.sort, o.name)
 	default: // The send succeeded, but an older release did not record the outcome.
-		open.settle(o, o.time.UnixNano(), workflows.KindSendCompleted, history.SeqData(o.seq))
+		open.settle(o, o.time.UnixNano(), run.KindSendCompleted, history.SeqData(o.seq))
 	}
 	return runop.KeptWork{}, nil
 }
@@ -58,13 +58,13 @@ func (p *planner) continueStep(r *rows.Run, open *openWork, o *operation) {
 		if result != nil {
 			var data jsonwrite.Object
 			data.Number("seq", o.seq).String("name", o.name).JSON("result", result).String("reason", p.ask.Note)
-			open.settle(o, r.Ended, workflows.KindStepResolved, data.Done())
+			open.settle(o, r.Ended, run.KindStepResolved, data.Done())
 		}
 		if !repeat {
 			return
 		}
 	} else if o.once && !p.names(r, o) {
-		p.risk(workflows.RiskRepeat, r, "the step %s is meant to run at most once, and would run again, although its failed attempt may have taken effect", o.name)
+		p.risk(run.RiskRepeat, r, "the step %s is meant to run at most once, and would run again, although its failed attempt may have taken effect", o.name)
 	}
 	p.repeats("step %s, with the same effect id", o.name)
 	p.runsAgain(o.name, false)
@@ -108,7 +108,7 @@ func (p *planner) continueWait(r *rows.Run, open *openWork, o *operation) (runop
 	}
 	found, after, err := p.searchAwaited(r, o, after)
 	if found != nil {
-		open.settle(o, found.Stamp, workflows.KindEvent, waits.ReceivedEntry(o.seq, found.Appended(), found.Data, found.Failed))
+		open.settle(o, found.Stamp, run.KindEvent, waits.ReceivedEntry(o.seq, found.Appended(), found.Data, found.Failed))
 	}
 	return runop.KeptWork{Mode: runop.KeptWait, Value: after}, err
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 )
@@ -60,50 +60,50 @@ type failedWork struct {
 // ofStep reports whether a step's attempt has failed. Older workers can ignore only this kind of failure when they
 // replay a retried run.
 func (f *failedWork) ofStep() bool {
-	return f.kind == workflows.KindStepFailed || f.kind == workflows.KindStepResolved || f.kind == workflows.KindWorkerLost
+	return f.kind == run.KindStepFailed || f.kind == run.KindStepResolved || f.kind == run.KindWorkerLost
 }
 
 func (f *failedWork) wasCanceled() bool {
-	return f.kind == workflows.KindStepFailed && f.err == workflows.ErrorCanceled
+	return f.kind == run.KindStepFailed && f.err == run.ErrorCanceled
 }
 
 func (n *ending) add(revision event.Revision, e *event.Event) error {
 	n.cancel.add(n.last, e)
-	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
+	kind := strings.TrimPrefix(e.Type, run.HistoryPrefix)
 	switch kind {
-	case workflows.KindStarted:
+	case run.KindStarted:
 		n.begun = jsonread.Member(e.Data, "continues").Kind != 0
 		n.input = revision
-	case workflows.KindReset:
+	case run.KindReset:
 		n.addReset(revision, history.ReadRecord(e.Data).Failures)
-	case workflows.KindFailed:
+	case run.KindFailed:
 		n.err = history.ReadRecord(e.Data).ErrorType
 		n.compensated = jsonread.Member(e.Data, "compensated").Kind != 0
 		n.cuts = append(n.cuts, n.last)
-	case workflows.KindTimedOut:
+	case run.KindTimedOut:
 		n.compensated = jsonread.Member(e.Data, "compensated").Kind != 0
 		return nil // A replay ignores this event.
-	case workflows.KindChildCanceled:
+	case run.KindChildCanceled:
 		n.canceled[jsonread.NumberOf(e.Data, "seq")] = true
 		n.cuts = append(n.cuts, n.last)
-	case workflows.KindUpdateCompleted:
+	case run.KindUpdateCompleted:
 		n.answer = revision
 		n.cuts = append(n.cuts, n.last)
-	case workflows.KindTimerCanceled, workflows.KindRequestDropped, workflows.KindEventDropped, workflows.KindPermitDropped,
-		workflows.KindAttributesSet, workflows.KindVersionMarked:
-		if kind == workflows.KindVersionMarked && jsonread.TextIn(e.Data, "change") == replayrules.ChangeCleanup {
+	case run.KindTimerCanceled, run.KindRequestDropped, run.KindEventDropped, run.KindPermitDropped,
+		run.KindAttributesSet, run.KindVersionMarked:
+		if kind == run.KindVersionMarked && jsonread.TextIn(e.Data, "change") == replayrules.ChangeCleanup {
 			n.stopping = true
 			n.mark, n.beforeMark = revision, n.last
 		}
 		n.cuts = append(n.cuts, n.last)
-	case workflows.KindCalled, workflows.KindIDsRecorded:
-	case workflows.KindCallDropped:
+	case run.KindCalled, run.KindIDsRecorded:
+	case run.KindCallDropped:
 		seq := jsonread.NumberOf(e.Data, "seq")
 		n.remove(func(f failedWork) bool { return f.seq == seq })
 		delete(n.canceled, seq)
 		n.input = revision
-	case workflows.KindSignal, workflows.KindUpdate, workflows.KindCancelRequested, workflows.KindRetryRequested,
-		workflows.KindWorkerLost, workflows.KindStepHeartbeat, workflows.KindPermitGranted:
+	case run.KindSignal, run.KindUpdate, run.KindCancelRequested, run.KindRetryRequested,
+		run.KindWorkerLost, run.KindStepHeartbeat, run.KindPermitGranted:
 		n.addInput(revision, kind, e)
 	default:
 		switch {
@@ -116,7 +116,7 @@ func (n *ending) add(revision event.Revision, e *event.Event) error {
 			return nil // A replay ignores this event.
 		}
 	}
-	n.begun = n.begun || kind != workflows.KindStarted && kind != workflows.KindReset
+	n.begun = n.begun || kind != run.KindStarted && kind != run.KindReset
 	n.last = revision
 	return nil
 }
@@ -126,18 +126,18 @@ func (n *ending) addReset(revision event.Revision, forgotten []uint64) {
 		n.forgotten[event.Revision(f)] = true
 	}
 	n.remove(func(f failedWork) bool { return n.forgotten[f.revision] })
-	n.follow(workflows.KindReset, func(f *failedWork) bool { return n.cutAfter(f.revision) != 0 })
+	n.follow(run.KindReset, func(f *failedWork) bool { return n.cutAfter(f.revision) != 0 })
 	n.input, n.work = revision, revision
 }
 
 func (n *ending) addInput(revision event.Revision, kind string, e *event.Event) {
 	if n.answer != 0 { // The run continued after answering an update, so the caller has a real answer.
-		n.follow(workflows.KindUpdateCompleted, func(*failedWork) bool { return true })
+		n.follow(run.KindUpdateCompleted, func(*failedWork) bool { return true })
 		n.work, n.answer = max(n.work, n.answer), 0
 	}
 	n.input = revision
 	r := n.addOperation(revision, kind, e)
-	if kind != workflows.KindWorkerLost && !isFailure(kind, &r, e.Data) || n.canceled[r.Seq] {
+	if kind != run.KindWorkerLost && !isFailure(kind, &r, e.Data) || n.canceled[r.Seq] {
 		return
 	}
 	f := failedWork{revision: revision, kind: kind, name: cmp.Or(r.Name, n.names[r.Seq]), err: r.ErrorType, seq: r.Seq, asked: max(n.highest, r.Asked)}
@@ -152,11 +152,11 @@ func (n *ending) addInput(revision event.Revision, kind string, e *event.Event) 
 // addOperation processes an event about an operation, and notes if the operation is new work after a failure.
 func (n *ending) addOperation(revision event.Revision, kind string, e *event.Event) history.Record {
 	r := history.ReadRecord(e.Data)
-	if n.stopping && kind == workflows.KindStepFailed && r.ErrorType == workflows.ErrorCanceled {
+	if n.stopping && kind == run.KindStepFailed && r.ErrorType == run.ErrorCanceled {
 		return r // The run's end has interrupted this step.
 	}
 	if r.Seq <= n.highest {
-		if kind == workflows.KindTimerSet { // a request's next attempt follows
+		if kind == run.KindTimerSet { // a request's next attempt follows
 			n.remove(func(f failedWork) bool { return f.seq == r.Seq })
 		}
 		return r
@@ -175,7 +175,7 @@ func (n *ending) follow(what string, after func(*failedWork) bool) {
 	for i := n.quiet; i < len(n.failures); i++ {
 		if f := &n.failures[i]; after(f) {
 			n.quiet = i + 1
-			if f.kind != workflows.KindWorkerLost {
+			if f.kind != run.KindWorkerLost {
 				n.more = what
 			}
 		}
@@ -204,14 +204,14 @@ func (n *ending) cutAfter(revision event.Revision) event.Revision {
 // failure is doubtful if new work followed it, because only the code knows whether that work was a reaction to the
 // failure.
 func (n *ending) causes(step string) (doubtful, sure []failedWork) {
-	lost := n.err == workflows.ErrorWorkerLost || n.err == workflows.ErrorUnknown
+	lost := n.err == run.ErrorWorkerLost || n.err == run.ErrorUnknown
 	// The workflow's code may have wrapped the failure's error in another error, so the error types need not match.
 	passedOn := lost || slices.ContainsFunc(n.failures, func(f failedWork) bool { return f.err == n.err })
 	for i, f := range n.failures {
 		switch {
 		case f.wasCanceled():
-		case f.kind == workflows.KindWorkerLost && !lost: // The lost worker did not cause the run's error.
-		case step != "" && f.kind != workflows.KindWorkerLost && f.name != step:
+		case f.kind == run.KindWorkerLost && !lost: // The lost worker did not cause the run's error.
+		case step != "" && f.kind != run.KindWorkerLost && f.name != step:
 		case i >= n.quiet:
 			sure = append(sure, f)
 		case f.err == n.err || f.err == "" || !passedOn:
@@ -234,14 +234,14 @@ func (n *ending) canceledBy(failure event.Revision) (list []failedWork) {
 // isFailure reports whether an event ends an operation, or the attempt of a request, by an error.
 func isFailure(kind string, r *history.Record, data []byte) bool {
 	switch kind {
-	case workflows.KindStepFailed, workflows.KindPermitRefused:
+	case run.KindStepFailed, run.KindPermitRefused:
 		return !r.Retries && !r.Blocks
-	case workflows.KindStepResolved:
+	case run.KindStepResolved:
 		return r.ErrorType != ""
-	case workflows.KindResponse:
+	case run.KindResponse:
 		return strings.HasPrefix(jsonread.TextIn(jsonread.Member(data, "response").Raw, "datacontenttype"), "application/problem+json")
 	}
-	return kind == workflows.KindRequestExpired || kind == workflows.KindChildFailed || kind == workflows.KindSendFailed
+	return kind == run.KindRequestExpired || kind == run.KindChildFailed || kind == run.KindSendFailed
 }
 
 // notRetried returns the error that explains why a run cannot be retried. The last argument describes the work that the

@@ -8,14 +8,14 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // This file checks the finished plan of a retry or reset, independently of the planner. Every history event that the
@@ -24,26 +24,26 @@ import (
 // harmless holds the kinds of history events that a retry or reset may discard without risk. They say nothing about the
 // outside world, or the workflow's code produces them again.
 var harmless = map[string]bool{
-	workflows.KindStarted: true, workflows.KindCalled: true, workflows.KindIDsRecorded: true, workflows.KindInputChanged: true,
-	workflows.KindVersionMarked: true, workflows.KindAttributesSet: true, workflows.KindMoved: true, workflows.KindReset: true,
-	workflows.KindChangesAnswered: true, workflows.KindCallDropped: true,
-	workflows.KindPaused: true, workflows.KindResumed: true, workflows.KindRetryRequested: true, workflows.KindWorkerLost: true,
-	workflows.KindTimerSet: true, workflows.KindTimerFired: true, workflows.KindTimerCanceled: true,
-	workflows.KindEventAwaited: true, workflows.KindEventDropped: true, workflows.KindRequestDropped: true,
-	workflows.KindPermitAsked: true, workflows.KindPermitGranted: true, workflows.KindPermitRefused: true, workflows.KindPermitDropped: true,
-	workflows.KindStepHeartbeat: true, workflows.KindChildCanceled: true, workflows.KindUnhandled: true,
-	workflows.KindCompleted: true, workflows.KindFailed: true, workflows.KindCanceled: true, workflows.KindContinued: true, workflows.KindTimedOut: true,
+	run.KindStarted: true, run.KindCalled: true, run.KindIDsRecorded: true, run.KindInputChanged: true,
+	run.KindVersionMarked: true, run.KindAttributesSet: true, run.KindMoved: true, run.KindReset: true,
+	run.KindChangesAnswered: true, run.KindCallDropped: true,
+	run.KindPaused: true, run.KindResumed: true, run.KindRetryRequested: true, run.KindWorkerLost: true,
+	run.KindTimerSet: true, run.KindTimerFired: true, run.KindTimerCanceled: true,
+	run.KindEventAwaited: true, run.KindEventDropped: true, run.KindRequestDropped: true,
+	run.KindPermitAsked: true, run.KindPermitGranted: true, run.KindPermitRefused: true, run.KindPermitDropped: true,
+	run.KindStepHeartbeat: true, run.KindChildCanceled: true, run.KindUnhandled: true,
+	run.KindCompleted: true, run.KindFailed: true, run.KindCanceled: true, run.KindContinued: true, run.KindTimedOut: true,
 
 	// Every retry or reset passes the signals to the new run, unless the user drops them.
-	workflows.KindSignal: true,
+	run.KindSignal: true,
 	// These two kinds are left to checkDecisions. It reads the run's rows, which also show a cancel request that the
 	// code has not seen.
-	workflows.KindCancelRequested: true, workflows.KindTerminated: true,
+	run.KindCancelRequested: true, run.KindTerminated: true,
 }
 
 // risk adds a possible harm to Plan.Risks.
-func (p *planner) risk(kind workflows.Risks, r *rows.Run, format string, args ...any) {
-	p.plan.addRisks(workflows.Risk{Kind: kind, Run: string(r.ID), Why: fmt.Sprintf(format, args...)})
+func (p *planner) risk(kind run.Risks, r *rows.Run, format string, args ...any) {
+	p.plan.addRisks(run.Risk{Kind: kind, Run: string(r.ID), Why: fmt.Sprintf(format, args...)})
 }
 
 // cutCheck finds the risks of discarding the end of one run's history in a retry or reset.
@@ -111,7 +111,7 @@ func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, clean
 	}
 	carriesCancel := p.staysCanceled || c.keptCancel || op.Retry != nil && op.Retry.Flags&runop.PlanCanceling != 0
 	if c.cutCancel && !carriesCancel { // after an earlier reset, only the history knows the cancel
-		p.riskEnd(r, workflows.FactCanceled)
+		p.riskEnd(r, run.FactCanceled)
 	}
 	return cmp.Or(p.checkDecisions(r, carriesCancel), p.checkOverlap(r))
 }
@@ -123,49 +123,49 @@ func (p *planner) checkOverlap(r *rows.Run) error {
 	}
 	overlaps, err := p.overlaps(p.v, string(r.ID), r.First)
 	if overlaps {
-		p.risk(workflows.RiskReplaced, r, "run %s would execute at the same time as another run of its schedule, despite the overlap policy; wait until that run has ended", r.ID)
+		p.risk(run.RiskReplaced, r, "run %s would execute at the same time as another run of its schedule, despite the overlap policy; wait until that run has ended", r.ID)
 	}
 	return err
 }
 
 func (c *cutCheck) add(at event.Revision, e *event.Event) error {
-	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
+	kind := strings.TrimPrefix(e.Type, run.HistoryPrefix)
 	kept := uint64(at) <= c.op.Revision && !slices.Contains(c.op.Failures, uint64(at))
 	switch {
-	case ends[kind], kind == workflows.KindTimedOut:
+	case ends[kind], kind == run.KindTimedOut:
 		c.end = rows.Clone(e.Data)
-	case kind == workflows.KindCancelRequested && kept:
+	case kind == run.KindCancelRequested && kept:
 		c.keptCancel = true
-	case kind == workflows.KindCancelRequested && isTimeout(e):
+	case kind == run.KindCancelRequested && isTimeout(e):
 		c.stop = cmp.Or(c.stop, "its timeout")
-	case kind == workflows.KindCancelRequested:
+	case kind == run.KindCancelRequested:
 		c.stop = cmp.Or(c.stop, "its cancel")
 		c.cutCancel = true
-	case kind == workflows.KindReset && kept && jsonread.Member(e.Data, "retry").Kind == 0:
+	case kind == run.KindReset && kept && jsonread.Member(e.Data, "retry").Kind == 0:
 		for _, work := range c.retried {
-			c.risk(workflows.RiskRepeat, c.r, "the %s has failed before a reset, and would run again with a new idempotency key", work)
+			c.risk(run.RiskRepeat, c.r, "the %s has failed before a reset, and would run again with a new idempotency key", work)
 		}
-	case kind == workflows.KindUpdate:
+	case kind == run.KindUpdate:
 		c.updates = append(c.updates, acceptedUpdate{id: jsonread.TextIn(e.Data, "id"), name: jsonread.TextIn(e.Data, "name"), kept: kept})
-	case kind == workflows.KindUpdateCompleted:
+	case kind == run.KindUpdateCompleted:
 		id := jsonread.TextIn(e.Data, "id")
 		for i := range c.updates {
 			c.updates[i].answerIsKept = c.updates[i].answerIsKept || kept && c.updates[i].id == id
 		}
-	case kind == workflows.KindUnhandled && c.older && jsonread.TextIn(e.Data, "kind") == workflows.UnhandledPassed:
+	case kind == run.KindUnhandled && c.older && jsonread.TextIn(e.Data, "kind") == run.UnhandledPassed:
 		// The retry cannot leave these signals out, because they may be in the part of the history that it keeps.
 		passed := event.FormatCount(jsonread.NumberOf(jsonread.Member(e.Data, "data").Raw, "count"), "unread signal", "unread signals")
-		c.risk(workflows.RiskRepeat, c.r, "run %s has passed %s to a later run, and could handle each a second time with new idempotency keys", c.r.Name(), passed)
+		c.risk(run.RiskRepeat, c.r, "run %s has passed %s to a later run, and could handle each a second time with new idempotency keys", c.r.Name(), passed)
 	case harmless[kind]:
 	case outcomes[kind], openings[kind] != "":
 		c.addWork(at, kind, e.Data, kept)
 	case !kept:
-		c.risk(workflows.RiskUnknown, c.r, "the history of run %s would lose an event of the unknown kind %s", c.r.ID, kind)
+		c.risk(run.RiskUnknown, c.r, "the history of run %s would lose an event of the unknown kind %s", c.r.ID, kind)
 	}
 	if isCompensation(e) {
 		c.undoes[jsonread.NumberOf(e.Data, "seq")] = true
-		if c.op.Retry == nil && c.keptCancel && !kept && kind == workflows.KindStepCompleted {
-			c.risk(workflows.RiskUndone, c.r, "run %s would repeat its compensation %s, which has succeeded", c.r.ID, jsonread.TextIn(e.Data, "name"))
+		if c.op.Retry == nil && c.keptCancel && !kept && kind == run.KindStepCompleted {
+			c.risk(run.RiskUndone, c.r, "run %s would repeat its compensation %s, which has succeeded", c.r.ID, jsonread.TextIn(e.Data, "name"))
 		}
 	}
 	// A step that was still running has no event of its own. The history has only its id.
@@ -191,20 +191,20 @@ func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept boo
 		work = o.String()
 		isNamed = c.op.Retry != nil && c.names(c.r, o)
 	}
-	if kind != workflows.KindChildFailed && slices.Contains(c.op.Failures, uint64(at)) {
+	if kind != run.KindChildFailed && slices.Contains(c.op.Failures, uint64(at)) {
 		c.retried = append(c.retried, work)
 	}
 	c.addCall(max(record.Seq, record.Asked))
 	failed := isFailure(kind, &record, data) && !(kept && c.open.forgotten[at])
-	done := outcomes[kind] && kind != workflows.KindStepFailed && !isFailure(kind, &record, data)
+	done := outcomes[kind] && kind != run.KindStepFailed && !isFailure(kind, &record, data)
 	switch {
-	case kept && done && kind != workflows.KindEvent:
+	case kept && done && kind != run.KindEvent:
 		c.finished = work
 	case kept:
-	case kind == workflows.KindStepResolved && jsonread.Member(data, "kept").Kind == 0 && !c.carried[record.Seq] && !isNamed:
-		c.risk(workflows.RiskDecided, c.r, "a person has completed the %s of run %s, and it would run again", work, c.r.ID)
+	case kind == run.KindStepResolved && jsonread.Member(data, "kept").Kind == 0 && !c.carried[record.Seq] && !isNamed:
+		c.risk(run.RiskDecided, c.r, "a person has completed the %s of run %s, and it would run again", work, c.r.ID)
 	case done && c.op.Retry != nil && !c.carried[record.Seq] && !slices.Contains(c.cleanup, record.Name):
-		c.risk(workflows.RiskUndone, c.r, "run %s would forget its finished %s, which may have undone earlier work", c.r.ID, work)
+		c.risk(run.RiskUndone, c.r, "run %s would forget its finished %s, which may have undone earlier work", c.r.ID, work)
 	}
 	if failed && !kept && !c.open.forgotten[at] {
 		c.stop = cmp.Or(c.stop, "the failure of the "+work)
@@ -220,10 +220,10 @@ func (c *cutCheck) checkUpdates() *runop.Decisions {
 		case u.answerIsKept:
 		case u.kept || c.op.Retry != nil:
 			seen.Reopened = append(seen.Reopened, u.id)
-			c.risk(workflows.RiskDecided, c.r, "the update %s of run %s would be carried out, although its caller has an answer already, perhaps an error", u.name, c.r.ID)
+			c.risk(run.RiskDecided, c.r, "the update %s of run %s would be carried out, although its caller has an answer already, perhaps an error", u.name, c.r.ID)
 		default:
 			seen.Dropped = append(seen.Dropped, u.id)
-			c.risk(workflows.RiskDecided, c.r, "run %s would forget the update %s, although its caller has an answer already", c.r.ID, u.name)
+			c.risk(run.RiskDecided, c.r, "run %s would forget the update %s, although its caller has an answer already", c.r.ID, u.name)
 		}
 	}
 	return seen
@@ -242,9 +242,9 @@ func (c *cutCheck) checkUndone() error {
 	owed, err := rows.ParseUnfinished(c.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, c.r.Number)))
 	switch {
 	case c.reaction && !compensated:
-		c.risk(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "the work after "+c.stop)
+		c.risk(run.RiskUndone, c.r, why, c.r.ID, c.finished, "the work after "+c.stop)
 	case compensated, len(owed.Only(unfinished.Compensating)) > 0:
-		c.risk(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "a compensation")
+		c.risk(run.RiskUndone, c.r, why, c.r.ID, c.finished, "a compensation")
 	}
 	return err
 }
@@ -254,7 +254,7 @@ func (c *cutCheck) checkUndone() error {
 func (c *cutCheck) checkUncompensated() {
 	for _, o := range c.open.open() {
 		if c.staysCanceled && !c.carried[o.seq] && !c.undoes[o.seq] && o.takesEffect() {
-			c.risk(workflows.RiskUndone, c.r, "run %s would stay canceled and forget the %s, which may then never be compensated; "+
+			c.risk(run.RiskUndone, c.r, "run %s would stay canceled and forget the %s, which may then never be compensated; "+
 				"resume the run, or reset it to a later point", c.r.ID, o)
 		}
 	}
@@ -275,7 +275,7 @@ func (c *cutCheck) checkRepeats() error {
 		if err := c.readStarted(c.r, o, &work); err != nil {
 			return err
 		}
-		c.risk(workflows.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
+		c.risk(run.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
 		for _, name := range work.repeated[before:] {
 			c.repeats("step %s of the %s", name, o)
 		}
@@ -297,11 +297,11 @@ func (p *planner) checkDecisions(r *rows.Run, cancelIsFine bool) error {
 	reason := jsonread.TextIn(end.Failure, "message")
 	switch {
 	case dismissed:
-		p.risk(workflows.RiskDecided, r, "a person has dismissed run %s, and its work would be done nevertheless", r.ID)
+		p.risk(run.RiskDecided, r, "a person has dismissed run %s, and its work would be done nevertheless", r.ID)
 	case r.Status == rows.StatusTerminated && reason != history.ParentEnded && r.Next == 0:
-		p.riskEnd(r, workflows.FactTerminated)
+		p.riskEnd(r, run.FactTerminated)
 	case (r.Is(rows.FlagCanceling) || r.Status == rows.StatusCanceled) && !cancelIsFine:
-		p.riskEnd(r, workflows.FactCanceled)
+		p.riskEnd(r, run.FactCanceled)
 	}
 	return err
 }
@@ -309,7 +309,7 @@ func (p *planner) checkDecisions(r *rows.Run, cancelIsFine bool) error {
 // riskEnd adds the risk that the repair overrides a cancel or a termination.
 func (p *planner) riskEnd(r *rows.Run, fact string) {
 	why := fmt.Sprintf("run %s was %s, and its work would be done nevertheless", r.ID, fact)
-	p.plan.addRisks(workflows.Risk{Kind: workflows.RiskDecided, Run: string(r.ID), Why: why, Fact: fact})
+	p.plan.addRisks(run.Risk{Kind: run.RiskDecided, Run: string(r.ID), Why: why, Fact: fact})
 }
 
 // checkChildDecisions adds a risk if the parent's retry or reset revives a child that a person has dismissed,
@@ -318,7 +318,7 @@ func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
 	var cancel *log.Record
 	reason := ""
 	err := history.EachRecord(p.v, child, func(at *log.Record, e *event.Event) error {
-		if cancel == nil && e.Type == workflows.HistoryPrefix+workflows.KindCancelRequested && !isTimeout(e) {
+		if cancel == nil && e.Type == run.HistoryPrefix+run.KindCancelRequested && !isTimeout(e) {
 			cancel, reason = at, jsonread.TextIn(e.Data, "reason")
 		}
 		return nil
@@ -329,7 +329,7 @@ func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
 	isPending := false // A paused child has not recorded its cancel yet.
 	if cancel == nil && child.Is(rows.FlagCanceling) {
 		err = p.eachInput(child, 0, func(kind string, data []byte) {
-			if !isPending && kind == workflows.KindCancelRequested && !isTimeout(&event.Event{Data: data}) {
+			if !isPending && kind == run.KindCancelRequested && !isTimeout(&event.Event{Data: data}) {
 				isPending, reason = true, jsonread.TextIn(data, "reason")
 			}
 		})
@@ -341,7 +341,7 @@ func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
 	byPolicy = byPolicy || cancel == nil && !isPending && runop.CancelsOnClose(closePolicyOf(o))
 	byCode := o.cancelAt != 0 && (cancel == nil || o.cancelAt < cancel.Position)
 	if cancel != nil && !byPolicy && !byCode {
-		p.riskEnd(child, workflows.FactCanceled)
+		p.riskEnd(child, run.FactCanceled)
 	}
 	return p.checkDecisions(child, byPolicy || byCode)
 }

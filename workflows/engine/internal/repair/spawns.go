@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -18,7 +18,7 @@ import (
 // history. It includes the starts that earlier resets have removed.
 func (p *planner) cutSpawns(r *rows.Run, through event.Revision) ([]byte, error) {
 	asked, unanswered, cutOff := map[uint64]string{}, map[uint64]bool{}, map[string]bool{}
-	records := p.v.Journal().Read(log.Query{Stream: workflows.HistoryStream(string(r.ID)), From: r.Pin})
+	records := p.v.Journal().Read(log.Query{Stream: run.HistoryStream(string(r.ID)), From: r.Pin})
 	defer records.Close()
 	for records.Next() {
 		rec := records.Record()
@@ -29,18 +29,18 @@ func (p *planner) cutSpawns(r *rows.Run, through event.Revision) ([]byte, error)
 		if err != nil {
 			return nil, err
 		}
-		kind, data := strings.TrimPrefix(string(h.Type), workflows.HistoryPrefix), h.Data
-		if kind == workflows.KindUnhandled {
+		kind, data := strings.TrimPrefix(string(h.Type), run.HistoryPrefix), h.Data
+		if kind == run.KindUnhandled {
 			kind, data = jsonread.TextIn(data, "kind"), jsonread.Member(data, "data").Raw
 		}
 		switch seq := jsonread.NumberOf(data, "seq"); {
-		case kind == workflows.KindRunStarted:
+		case kind == run.KindRunStarted:
 			asked[seq] = runop.SpawnOf(jsonread.TextIn(data, "type"), jsonread.TextIn(data, "id"))
 			unanswered[seq] = true
-		case openings[kind] != "", kind == workflows.KindSendFailed:
+		case openings[kind] != "", kind == run.KindSendFailed:
 			delete(asked, seq)
-		case kind == workflows.KindSendCompleted && asked[seq] != "":
-			has := func(h workflows.Range) bool { return h.From <= rec.Revision && rec.Revision <= min(h.To, through) }
+		case kind == run.KindSendCompleted && asked[seq] != "":
+			has := func(h run.Range) bool { return h.From <= rec.Revision && rec.Revision <= min(h.To, through) }
 			cutOff[asked[seq]] = !slices.ContainsFunc(r.History, has)
 			delete(unanswered, seq)
 		}

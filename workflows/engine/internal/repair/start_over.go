@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -33,7 +33,7 @@ func (p *planner) startOver(r *rows.Run, cannotContinue error) error {
 	if len(failed) > 0 {
 		why += ", although its earlier work is not undone (" + failed.Summary() + ")"
 	}
-	p.plan.addRisks(workflows.Risk{Kind: workflows.RiskRepeat, Run: string(r.ID), Why: why, Fact: workflows.FactStartsOver})
+	p.plan.addRisks(run.Risk{Kind: run.RiskRepeat, Run: string(r.ID), Why: why, Fact: run.FactStartsOver})
 	for _, name := range work.once {
 		p.mustName(name, fmt.Sprintf("run %s would start over, but its step %s runs at most once, and may have taken effect", r.ID, name))
 	}
@@ -52,7 +52,7 @@ func (p *planner) restartChild(parent *rows.Run, open *openWork, o *operation, c
 		return p.decideChild(parent, open, o, why), nil
 	}
 	if !p.names(parent, o) {
-		p.risk(workflows.RiskRepeat, child, "the child %s %s and would start over, so %s", o.name, because, work.repeated)
+		p.risk(run.RiskRepeat, child, "the child %s %s and would start over, so %s", o.name, because, work.repeated)
 	}
 	return p.afresh(o, because), nil
 }
@@ -73,7 +73,7 @@ func (p *planner) noteBegun(r *rows.Run, o *operation, w *begunWork) {
 		p.runsAgain(o.name, true)
 	}
 	// In a retry, the risk of starting over covers a step that has failed with its own error.
-	ownErrorCounts := p.ask.reset != nil && p.ask.Accept&workflows.RiskRepeat == 0
+	ownErrorCounts := p.ask.reset != nil && p.ask.Accept&run.RiskRepeat == 0
 	if o.once && (o.unknown || o.succeeded || ownErrorCounts) && !p.names(r, o) && !slices.Contains(w.once, o.name) {
 		w.once = append(w.once, o.name)
 	}
@@ -131,7 +131,7 @@ func (p *planner) readChild(parent *rows.Run, o *operation, work *begunWork) err
 	child, err := p.childOf(parent, o)
 	if err != nil || child == nil {
 		if !o.refused {
-			p.risk(workflows.RiskUnknown, parent, "the child %s is forgotten, and would repeat work that is no longer known", o.name)
+			p.risk(run.RiskUnknown, parent, "the child %s is forgotten, and would repeat work that is no longer known", o.name)
 		}
 		return err
 	}
@@ -168,7 +168,7 @@ func (p *planner) checkNotRepairable(r *rows.Run) error {
 	}
 	state, err := failures.FailureState(p.v, r)
 	if state != "" {
-		p.risk(workflows.RiskReplaced, r, "the spawned run %s is listed as a failure, and its repair would repeat the new run's work; dismiss it after the reset", r.ID)
+		p.risk(run.RiskReplaced, r, "the spawned run %s is listed as a failure, and its repair would repeat the new run's work; dismiss it after the reset", r.ID)
 	}
 	return err
 }
@@ -183,7 +183,7 @@ func (p *planner) readChain(maker *rows.Run, number uint64, work *begunWork) err
 		work.read[number] = true
 		r, err := rows.IfKnown(rows.ViewRun(p.v, number))
 		if r == nil {
-			p.risk(workflows.RiskUnknown, maker, "run %s has started a run that is forgotten, and would repeat work that is no longer known", maker.ID)
+			p.risk(run.RiskUnknown, maker, "run %s has started a run that is forgotten, and would repeat work that is no longer known", maker.ID)
 			return err
 		}
 		if r.Status == rows.StatusRunning && maker.Status != rows.StatusRunning && !r.Is(rows.FlagCanceling) && p.ask.reset == nil {
@@ -205,6 +205,6 @@ func (p *planner) readChain(maker *rows.Run, number uint64, work *begunWork) err
 // because its code decides when it ends.
 func (p *planner) checkNotOpen(r *rows.Run) {
 	if r.Status == rows.StatusRunning {
-		p.risk(workflows.RiskReplaced, r, "run %s still runs, and its remaining work could be done twice", r.ID)
+		p.risk(run.RiskReplaced, r, "run %s still runs, and its remaining work could be done twice", r.ID)
 	}
 }

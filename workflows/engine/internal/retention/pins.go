@@ -6,8 +6,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/queues"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -32,7 +32,7 @@ func PinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	if err != nil {
 		return 0, err
 	}
-	history := strings.HasPrefix(workflows.HistoryStream(string(r.ID)), q.StreamPrefix) && overlap(q.TypePrefix, workflows.HistoryPrefix)
+	history := strings.HasPrefix(run.HistoryStream(string(r.ID)), q.StreamPrefix) && overlap(q.TypePrefix, run.HistoryPrefix)
 	if r.Status == rows.StatusRunning || history {
 		return p.Position, nil
 	}

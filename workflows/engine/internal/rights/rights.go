@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -223,7 +223,7 @@ func rightsToContinue(v *core.View, o *runop.Reset) (rights []core.Right, err er
 
 // givesData reports whether a retry gives its run results, events, signals or attributes.
 func givesData(o *runop.Reset) bool {
-	hasData := func(e rows.Entry) bool { return string(e.Kind) != workflows.KindTimerFired }
+	hasData := func(e rows.Entry) bool { return string(e.Kind) != run.KindTimerFired }
 	return len(o.Signals)+len(o.Children)+len(o.Attributes) > 0 || slices.ContainsFunc(o.Retry.Entries, hasData)
 }
 

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 )
 
 // Lineage says which parts of a run's history stream were discarded by retries and resets, so that readers can ignore
@@ -18,7 +18,7 @@ type Lineage struct {
 	Original uint64
 	// Undone has the revisions that a reset or retry has discarded, or that belong to an unrelated run with the same
 	// id.
-	Undone []workflows.Range
+	Undone []run.Range
 }
 
 func (l Lineage) append(dst []byte) []byte {
@@ -32,7 +32,7 @@ func (l Lineage) append(dst []byte) []byte {
 func readLineage(b *wire.Row) Lineage {
 	l := Lineage{Original: b.Uvarint()}
 	for range b.Uvarint() {
-		r := workflows.Range{From: event.Revision(b.Uvarint()), To: event.Revision(b.Uvarint())}
+		r := run.Range{From: event.Revision(b.Uvarint()), To: event.Revision(b.Uvarint())}
 		if r.From == 0 { // A read past the end of a corrupt row also gives 0.
 			b.Fail()
 			break

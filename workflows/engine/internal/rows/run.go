@@ -7,9 +7,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/store"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 )
 
@@ -55,9 +55,9 @@ const (
 )
 
 // Statuses maps each Status to its public name.
-var Statuses = [...]workflows.Status{
-	"", workflows.Running, workflows.Completed, workflows.Failed, workflows.Canceled,
-	workflows.Terminated, workflows.TimedOut, workflows.Continued,
+var Statuses = [...]run.Status{
+	"", run.Running, run.Completed, run.Failed, run.Canceled,
+	run.Terminated, run.TimedOut, run.Continued,
 }
 
 // String returns the name of the status, which is also its value in the index.
@@ -144,7 +144,7 @@ type Run struct {
 	MailBytes  uint64 // the size of the entries that Mail counts
 
 	Events         uint64 // the number of events in the history
-	History        []workflows.Range
+	History        []run.Range
 	Started, Ended int64 // commit stamps, in nanoseconds since 1970
 	Parent, Seq    uint64
 	First, Next    uint64         // the run's first predecessor (or itself), and its successor (or 0)
@@ -283,10 +283,10 @@ func ParseRun(number uint64, row []byte) (*Run, error) {
 		b.Fail()
 		ranges = 0
 	}
-	r.History = make([]workflows.Range, ranges, ranges+1)
+	r.History = make([]run.Range, ranges, ranges+1)
 	for i := range r.History {
 		from := event.Revision(b.Uvarint())
-		r.History[i] = workflows.Range{From: from, To: from + event.Revision(b.Uvarint())}
+		r.History[i] = run.Range{From: from, To: from + event.Revision(b.Uvarint())}
 	}
 	r.ID, r.Type, r.Correlation = b.Text(), b.Text(), b.Text()
 	if layout >= awaitingVersion {

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // UnfinishedWork lists what a run would leave undone if it ended now, such as compensations. Only a run with
@@ -14,11 +14,11 @@ import (
 // without a worker. The stored layout is:
 //
 //	version | uvarint number of items | for each: texts kind, name, uvarint count
-type UnfinishedWork []workflows.Unfinished
+type UnfinishedWork []run.Unfinished
 
 // Only returns the items of one kind.
 func (list UnfinishedWork) Only(kind string) UnfinishedWork {
-	return slices.DeleteFunc(slices.Clone(list), func(u workflows.Unfinished) bool { return u.Kind != kind })
+	return slices.DeleteFunc(slices.Clone(list), func(u run.Unfinished) bool { return u.Kind != kind })
 }
 
 // OnlyInterrupted reports whether all the work is interrupted calls. A cancel routinely leaves such calls.
@@ -44,7 +44,7 @@ func ParseUnfinished(row []byte, err error) (list UnfinishedWork, _ error) {
 	b := wire.ReadRow(row)
 	b.Version(Version)
 	for range min(b.Uvarint(), uint64(len(row))) {
-		list = append(list, workflows.Unfinished{Kind: string(b.Text()), Name: string(b.Text()), Count: b.Uvarint()})
+		list = append(list, run.Unfinished{Kind: string(b.Text()), Name: string(b.Text()), Count: b.Uvarint()})
 	}
 	return list, b.Done(ErrCorrupt, "unfinished work")
 }

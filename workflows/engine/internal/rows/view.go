@@ -6,7 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // ViewRun reads a run from a view. It returns not_found if the run does not exist.
@@ -69,17 +69,17 @@ const (
 )
 
 // EntriesOf returns one batch of a run's pending inputs, such as signals, starting at the given input number.
-func EntriesOf(v *core.View, number, from uint64) ([]workflows.Entry, error) {
+func EntriesOf(v *core.View, number, from uint64) ([]run.Entry, error) {
 	_, hi := PairsOf(KindEntry, number)
 	it := v.Scan(Table, PairKey(KindEntry, number, from), hi, false)
 	defer it.Close()
-	var list []workflows.Entry
+	var list []run.Entry
 	for size := 0; len(list) < maxEntries && size < maxEntriesBytes && it.Next(); size += len(it.Value()) {
 		e, err := ParseEntry(it.Value())
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, workflows.Entry{
+		list = append(list, run.Entry{
 			Number: LastNumber(it.Key()), Kind: string(e.Kind), Time: time.Unix(0, e.Time).UTC(), Data: bytes.Clone(e.Data),
 		})
 	}

@@ -1,8 +1,8 @@
 package runop
 
 import (
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -221,7 +221,7 @@ func decodeUnreadName(b []byte) (n UnreadName, err error) {
 }
 
 // decodeUnfinished decodes an edri.v1.UnfinishedWork.
-func decodeUnfinished(b []byte) (u workflows.Unfinished, _ error) {
+func decodeUnfinished(b []byte) (u run.Unfinished, _ error) {
 	f := wire.Walk(b)
 	for f.Next() {
 		switch f.Number {

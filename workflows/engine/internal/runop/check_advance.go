@@ -9,25 +9,25 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // kinds maps each kind of history event that workers may send to the command that belongs to it.
 var kinds = map[string]CommandKind{
-	workflows.KindStepStarted: DoNothing, workflows.KindStepHeartbeat: DoNothing, workflows.KindStepCompleted: DoNothing, workflows.KindStepFailed: DoSetTimer,
-	workflows.KindTimerSet: DoSetTimer, workflows.KindTimerCanceled: DoCancelTimer,
-	workflows.KindRequestSent: DoSendRequest, workflows.KindRequestDropped: DoDropRequest,
-	workflows.KindEventAwaited: DoAwaitEvent, workflows.KindEventDropped: DoDropEvent,
-	workflows.KindChildStarted: DoStartChild, workflows.KindChildCanceled: DoCancelChild,
-	workflows.KindUpdateCompleted: DoFinishUpdate, workflows.KindVersionMarked: DoNothing, workflows.KindCalled: DoNothing,
-	workflows.KindPermitAsked: DoAskPermit, workflows.KindPermitDropped: DoDropPermit,
-	workflows.KindRunStarted: DoSend, workflows.KindSignalSent: DoSend, workflows.KindEventDelayed: DoSend,
-	workflows.KindAttributesSet: DoSetAttributes, workflows.KindIDsRecorded: DoNothing, workflows.KindInputChanged: DoNothing,
-	workflows.KindCompleted: DoEnd, workflows.KindFailed: DoEnd, workflows.KindCanceled: DoEnd, workflows.KindContinued: DoEnd,
+	run.KindStepStarted: DoNothing, run.KindStepHeartbeat: DoNothing, run.KindStepCompleted: DoNothing, run.KindStepFailed: DoSetTimer,
+	run.KindTimerSet: DoSetTimer, run.KindTimerCanceled: DoCancelTimer,
+	run.KindRequestSent: DoSendRequest, run.KindRequestDropped: DoDropRequest,
+	run.KindEventAwaited: DoAwaitEvent, run.KindEventDropped: DoDropEvent,
+	run.KindChildStarted: DoStartChild, run.KindChildCanceled: DoCancelChild,
+	run.KindUpdateCompleted: DoFinishUpdate, run.KindVersionMarked: DoNothing, run.KindCalled: DoNothing,
+	run.KindPermitAsked: DoAskPermit, run.KindPermitDropped: DoDropPermit,
+	run.KindRunStarted: DoSend, run.KindSignalSent: DoSend, run.KindEventDelayed: DoSend,
+	run.KindAttributesSet: DoSetAttributes, run.KindIDsRecorded: DoNothing, run.KindInputChanged: DoNothing,
+	run.KindCompleted: DoEnd, run.KindFailed: DoEnd, run.KindCanceled: DoEnd, run.KindContinued: DoEnd,
 }
 
 // AdvanceChecker validates the operation advance_run, by which a worker commits a run's progress. Unlike the other
@@ -92,7 +92,7 @@ func (a AdvanceChecker) checkRecord(r *Record) error {
 	switch {
 	case !ok:
 		return check.Invalid("kind: workers record no %q", r.Kind)
-	case r.Do != does && (r.Do != DoNothing || does != DoSetTimer || string(r.Kind) != workflows.KindStepFailed):
+	case r.Do != does && (r.Do != DoNothing || does != DoSetTimer || string(r.Kind) != run.KindStepFailed):
 		return check.Invalid("kind: %s does not go with %d", r.Kind, r.Do)
 	case r.Time <= 0:
 		return check.Invalid("time: is missing")
@@ -195,8 +195,8 @@ func CheckAwait(c AwaitEvent) error {
 }
 
 var endings = map[string]rows.Status{
-	workflows.KindCompleted: rows.StatusCompleted, workflows.KindFailed: rows.StatusFailed,
-	workflows.KindCanceled: rows.StatusCanceled, workflows.KindContinued: rows.StatusContinued,
+	run.KindCompleted: rows.StatusCompleted, run.KindFailed: rows.StatusFailed,
+	run.KindCanceled: rows.StatusCanceled, run.KindContinued: rows.StatusContinued,
 }
 
 func checkEnd(kind string, c *EndRun) error {
@@ -235,7 +235,7 @@ func checkNext(o Start) error {
 // sendings maps the history events that start a run, send a signal or delay an event to the operation that each must
 // carry.
 var sendings = map[string]uint32{
-	workflows.KindRunStarted: ops.StartRun, workflows.KindSignalSent: ops.SignalRun, workflows.KindEventDelayed: ops.AppendLater,
+	run.KindRunStarted: ops.StartRun, run.KindSignalSent: ops.SignalRun, run.KindEventDelayed: ops.AppendLater,
 }
 
 func checkAskPermit(c AskPermit) error {

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 )
 
 // RetryPaused is the decoded protobuf message edri.v1.RetryRun.
@@ -35,13 +35,13 @@ func DecodeRetryPaused(b []byte) (RetryPaused, error) {
 
 // CheckRetryPaused validates the fields of an edri.v1.RetryRun.
 func CheckRetryPaused(o RetryPaused) error {
-	_, err := workflows.ParseRisks(o.accept...)
+	_, err := run.ParseRisks(o.accept...)
 	return cmp.Or(CheckReason(o.WithNote), err)
 }
 
 // Accepted returns the risks that the caller accepts.
-func (o RetryPaused) Accepted() workflows.Risks {
-	risks, _ := workflows.ParseRisks(o.accept...) // CheckRetryPaused has validated the risks.
+func (o RetryPaused) Accepted() run.Risks {
+	risks, _ := run.ParseRisks(o.accept...) // CheckRetryPaused has validated the risks.
 	return risks
 }
 

@@ -3,8 +3,8 @@ package runop
 import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
@@ -51,9 +51,9 @@ const (
 
 // carriedKinds holds the kinds of inputs that a retry may give to the new run.
 var carriedKinds = map[string]bool{
-	workflows.KindStepResolved: true, workflows.KindTimerFired: true, workflows.KindResponse: true, workflows.KindEvent: true,
-	workflows.KindChildCompleted: true, workflows.KindChildFailed: true, workflows.KindSendCompleted: true,
-	workflows.KindSendFailed: true, workflows.KindUpdate: true, workflows.KindCancelRequested: true,
+	run.KindStepResolved: true, run.KindTimerFired: true, run.KindResponse: true, run.KindEvent: true,
+	run.KindChildCompleted: true, run.KindChildFailed: true, run.KindSendCompleted: true,
+	run.KindSendFailed: true, run.KindUpdate: true, run.KindCancelRequested: true,
 }
 
 // Encode returns the edri.v1.ResetRun.

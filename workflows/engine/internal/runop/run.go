@@ -1,8 +1,8 @@
 package runop
 
 import (
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -83,7 +83,7 @@ type Reset struct {
 
 	// Accept has the risks of this repair that the caller has accepted. It is empty in the retry of a child, and in entries
 	// from before feature.AuditedRisks.
-	Accept workflows.Risks
+	Accept run.Risks
 }
 
 // Repairs reports whether the reset discards failures or passes results to the new run. The new run then needs a worker
@@ -292,7 +292,7 @@ func decodeResetAt(b []byte, depth int) (Reset, error) {
 		case f.Number == 13:
 			o.Decisions = decodeDecisions(&f)
 		case f.Number == 14 && depth == 0 && f.WantBytes():
-			risk, err := workflows.ParseRisks(string(f.Bytes))
+			risk, err := run.ParseRisks(string(f.Bytes))
 			f.Fail(err)
 			o.Accept |= risk
 		default:

@@ -5,7 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/timers"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -103,6 +103,6 @@ func StepFired(tx *core.Tx, r *rows.Run, number, seq uint64) error {
 	}
 	r.Open--
 	// Record who made this commit, because a person may end a retry delay early.
-	rows.DeliverFrom(tx, tx.Actor(), r, workflows.KindTimerFired, history.SeqData(seq))
+	rows.DeliverFrom(tx, tx.Actor(), r, run.KindTimerFired, history.SeqData(seq))
 	return nil
 }

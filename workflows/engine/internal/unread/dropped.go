@@ -6,11 +6,11 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
-	"github.com/edri-io/edri/workflows/internal/unfinished"
 )
 
 // WatchFirstSignal tracks the signal that starts a run, so that ReportDroppedSignals can report it if the code never
@@ -42,8 +42,8 @@ func ReportDroppedSignals(tx *core.Tx, r *rows.Run, end rows.Status) error {
 		return err
 	}
 	// The list may already count the same signals, from before a reset. Replace that item.
-	list = slices.DeleteFunc(list, func(u workflows.Unfinished) bool { return u.Kind == unfinished.SignalDropped })
-	failures.PutUnfinished(tx, r, append(list, workflows.Unfinished{Kind: unfinished.SignalDropped, Count: count}))
+	list = slices.DeleteFunc(list, func(u run.Unfinished) bool { return u.Kind == unfinished.SignalDropped })
+	failures.PutUnfinished(tx, r, append(list, run.Unfinished{Kind: unfinished.SignalDropped, Count: count}))
 	return nil
 }
 

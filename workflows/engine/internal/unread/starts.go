@@ -9,8 +9,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -132,7 +132,7 @@ func dropReadStarts(tx *core.Tx, r *rows.Run, u *Counts, from uint64) error {
 		if err != nil {
 			return err
 		}
-		if string(e.Kind) == workflows.KindSignal {
+		if string(e.Kind) == run.KindSignal {
 			inInbox[jsonread.Member(e.Data, "name").Text()]++
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/log"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -180,7 +180,7 @@ func (o *Finding) take(rec *log.Record) error {
 func compactedEvents(err error, first event.Position) []byte {
 	var details, failure jsonwrite.Object
 	details.Number("first", uint64(first))
-	failure.Text("type", []byte(workflows.ErrorCompacted))
+	failure.Text("type", []byte(run.ErrorCompacted))
 	failure.Text("message", []byte("events that the run waits for may be gone: "+err.Error()))
 	return failure.JSON("details", details.Done()).JSON("final", []byte("true")).Done()
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
@@ -167,7 +167,7 @@ func receive(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, e *core.Append
 	if err := removeAwait(tx, r.Number, seq, waiter); err != nil {
 		return err
 	}
-	rows.Deliver(tx, r, workflows.KindEvent, ReceivedEntry(seq, e, data, failed))
+	rows.Deliver(tx, r, run.KindEvent, ReceivedEntry(seq, e, data, failed))
 	return nil
 }
 
@@ -188,7 +188,7 @@ func tooLargeEvent(e *core.Appended, h *event.Header, size int) []byte {
 	var details, failure jsonwrite.Object
 	details.Number("position", uint64(e.Position)).Text("stream", []byte(e.Stream)).Text("type", []byte(h.Type))
 	details.Number("size", uint64(size)).Number("max", history.MaxEventJSON)
-	failure.Text("type", []byte(workflows.ErrorTooLarge))
+	failure.Text("type", []byte(run.ErrorTooLarge))
 	failure.Text("message", fmt.Appendf(nil, "the event of type %s at position %d, stream %s, has %d bytes in JSON; a history can take %d", h.Type, e.Position, e.Stream, size, history.MaxEventJSON))
 	return failure.JSON("details", details.Done()).JSON("final", []byte("true")).Done()
 }

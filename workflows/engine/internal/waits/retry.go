@@ -6,8 +6,8 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -101,7 +101,7 @@ func (m *Matcher) PassLateEvent(r *rows.Run, number uint64) error {
 		return err
 	}
 	e, err := rows.ParseEntry(row)
-	if err != nil || string(e.Kind) != workflows.KindEvent {
+	if err != nil || string(e.Kind) != run.KindEvent {
 		return err
 	}
 	position := jsonread.NumberOf(e.Data, "position")

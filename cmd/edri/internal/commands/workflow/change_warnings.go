@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -21,8 +22,8 @@ func unreadSignalWarnings(ctx context.Context, c *client.Client, r client.Run) [
 			return nil // The change has succeeded, and the user may have no permission to read the history.
 		}
 		var record struct {
-			Kind string                `json:"kind"`
-			Data workflows.SignalCount `json:"data"`
+			Kind string          `json:"kind"`
+			Data run.SignalCount `json:"data"`
 		}
 		if e.Type != workflows.HistoryPrefix+workflows.KindUnhandled || json.Unmarshal(e.Data, &record) != nil {
 			continue
@@ -30,9 +31,9 @@ func unreadSignalWarnings(ctx context.Context, c *client.Client, r client.Run) [
 		switch record.Kind {
 		case workflows.KindSignal:
 			unread++
-		case workflows.UnhandledUnread:
+		case run.UnhandledUnread:
 			unread += uint64(record.Data.Count)
-		case workflows.UnhandledPassed:
+		case run.UnhandledPassed:
 			unread -= min(unread, uint64(record.Data.Count))
 		}
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/explain"
-	"github.com/edri-io/edri/workflows"
 )
 
 func checkCommand(a *app.App) *cobra.Command {
@@ -180,7 +180,7 @@ type historyFolders struct {
 // folder above nor the results file.
 func (f historyFolders) nameOf(workflow string) string {
 	name := url.PathEscape(workflow)
-	if strings.HasPrefix(name, ".") || f.hasResults && name == workflows.CheckResults {
+	if strings.HasPrefix(name, ".") || f.hasResults && name == run.CheckResults {
 		return fmt.Sprintf("%%%02X%s", name[0], name[1:])
 	}
 	return name

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -39,7 +40,7 @@ func (o *otherWorkflows) note(path string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	var began workflows.Started
+	var began run.Started
 	if len(history) == 0 || json.Unmarshal(history[0].Data, &began) != nil || slices.Contains(o.served, began.Type) {
 		return false, nil
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/server/testnode"
 	"github.com/edri-io/edri/workflows"
@@ -46,7 +47,7 @@ func replayWith(ctx context.Context, a *app.App, dir string, program []string, r
 	if err != nil {
 		return err
 	}
-	results := filepath.Join(dir, workflows.CheckResults)
+	results := filepath.Join(dir, run.CheckResults)
 	for _, earlier := range []string{results, filepath.Join(dir, checking.ServedFile)} {
 		if err := os.Remove(earlier); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -67,9 +68,9 @@ func replayWith(ctx context.Context, a *app.App, dir string, program []string, r
 	if err != nil {
 		return err
 	}
-	replayed := map[string]workflows.CheckResult{}
+	replayed := map[string]run.CheckResult{}
 	for line := range bytes.Lines(b) {
-		var r workflows.CheckResult
+		var r run.CheckResult
 		if err := json.Unmarshal(line, &r); err != nil {
 			return fmt.Errorf("read the results of %s: %w", program[0], err)
 		}
@@ -95,7 +96,7 @@ func runChecked(ctx context.Context, a *app.App, dir string, program []string, s
 	cmd.Stdout, cmd.Stderr = a.Stderr, a.Stderr
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, killCheckedAfter
 	timer := time.AfterFunc(startWithin, func() {
-		if _, err := os.Stat(filepath.Join(dir, workflows.CheckResults)); err != nil {
+		if _, err := os.Stat(filepath.Join(dir, run.CheckResults)); err != nil {
 			cancel(errNeverBegan)
 		}
 	})
@@ -127,7 +128,7 @@ func newCheckedJSON(file, failed string, runs map[string]client.RunID) checkedJS
 
 // tellReplayed writes the results of the histories in a folder: for people only of runs that
 // cannot go on, for programs of all. The error says how many runs could not go on.
-func tellReplayed(a *app.App, dir string, replayed map[string]workflows.CheckResult, runs map[string]client.RunID, check replayCheck) error {
+func tellReplayed(a *app.App, dir string, replayed map[string]run.CheckResult, runs map[string]client.RunID, check replayCheck) error {
 	others, err := newOtherWorkflows(dir)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -60,7 +61,7 @@ func hasContinued(ctx context.Context, c *client.Client, r *client.Run) (bool, e
 	// A reset or retry also gives a run a new number, so only the history can tell.
 	first := r.History[0]
 	first.To = first.From
-	var began workflows.Started
+	var began run.Started
 	for e, err := range c.History(ctx, r.ID, []workflows.Range{first}) {
 		if err == nil {
 			err = json.Unmarshal(e.Data, &began)

@@ -9,12 +9,12 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/rpc"
 	"github.com/edri-io/edri/server/api/internal/services/accessapi"
 	"github.com/edri-io/edri/workflows/engine"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 func registerInspect(t *rpc.Table) {

@@ -14,6 +14,8 @@ import (
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	origins "github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router"
@@ -23,9 +25,7 @@ import (
 	"github.com/edri-io/edri/server/api/internal/services/subscriptionapi"
 	"github.com/edri-io/edri/server/api/internal/services/workflowapi"
 	"github.com/edri-io/edri/server/api/internal/story"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 // Bounds of one event of a story.
@@ -135,7 +135,7 @@ func (t *teller) maker(r *log.Record, id string) (string, error) {
 func (t *teller) tellRun(m *edriv1.StoryEvent, r story.Record) {
 	m.Run = fmt.Sprintf("%s/%d", strings.TrimPrefix(m.Stream, event.RunStreamPrefix), r.Run)
 	m.Workflow, _ = url.PathUnescape(strings.TrimPrefix(m.Source, "/edri/workflows/")) // the engine has escaped it
-	if r.Kind != workflows.KindStarted && r.Kind != workflows.KindReset {
+	if r.Kind != run.KindStarted && r.Kind != run.KindReset {
 		m.Name = storyText([]byte(cmp.Or(r.Name, r.Type)))
 		return
 	}
@@ -145,8 +145,8 @@ func (t *teller) tellRun(m *edriv1.StoryEvent, r story.Record) {
 	if t.Config.Workflows == nil {
 		return
 	}
-	if run, err := engine.RunByNumber(t.v, r.Run); err == nil { // else it is forgotten
-		m.RunStatus, m.RunPaused = runwire.StatusMessage(run.Status), run.Paused
+	if found, err := engine.RunByNumber(t.v, r.Run); err == nil { // else it is forgotten
+		m.RunStatus, m.RunPaused = runwire.StatusMessage(found.Status), found.Paused
 	}
 }
 

@@ -6,9 +6,9 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
-	"github.com/edri-io/edri/workflows"
 )
 
 // previewBulkRepair tells what a bulk repair would do. It needs the same right as the repair.
@@ -22,12 +22,12 @@ func previewBulkRepair(ctx context.Context, s *backend.Service, m *edriv1.StartB
 	if err := s.Config.Node.Paused(); err != nil { // the leader counts the failures when the cluster resumes
 		return nil, err
 	}
-	accept, err := workflows.ParseRisks(m.Accept...)
+	accept, err := run.ParseRisks(m.Accept...)
 	if err != nil {
 		return nil, err
 	}
-	cutoff := workflows.BulkCutoff{Stamp: m.Cutoff.GetStamp(), Position: event.Position(m.Cutoff.GetPosition())}
-	b := workflows.BulkRepair{Workflow: m.Workflow, Group: m.Group, Dismiss: m.Dismiss, Accept: accept, Cutoff: cutoff}
+	cutoff := run.BulkCutoff{Stamp: m.Cutoff.GetStamp(), Position: event.Position(m.Cutoff.GetPosition())}
+	b := run.BulkRepair{Workflow: m.Workflow, Group: m.Group, Dismiss: m.Dismiss, Accept: accept, Cutoff: cutoff}
 	p, err := s.Config.Workflows.PreviewBulkRepair(ctx, s.Config.Node.View, b)
 	if err != nil {
 		return nil, err
@@ -35,7 +35,7 @@ func previewBulkRepair(ctx context.Context, s *backend.Service, m *edriv1.StartB
 	return &edriv1.RepairPreview{Bulk: bulkPreviewMessage(&p)}, nil
 }
 
-func bulkPreviewMessage(p *workflows.BulkPreview) *edriv1.BulkPreview {
+func bulkPreviewMessage(p *run.BulkPreview) *edriv1.BulkPreview {
 	m := &edriv1.BulkPreview{
 		Runs: p.Runs, Cutoff: cutoffMessage(p.Cutoff), Checked: p.Checked, Continuing: p.Continuing, StartingOver: p.StartingOver,
 		Refused: p.Refused, Refusal: p.Refusal, Skipped: p.Skipped, Compensated: p.Compensated, Compensations: p.Compensations,
@@ -56,17 +56,17 @@ func bulkPreviewMessage(p *workflows.BulkPreview) *edriv1.BulkPreview {
 	return m
 }
 
-func cutoffMessage(c workflows.BulkCutoff) *edriv1.BulkCutoff {
-	if c == (workflows.BulkCutoff{}) {
+func cutoffMessage(c run.BulkCutoff) *edriv1.BulkCutoff {
+	if c == (run.BulkCutoff{}) {
 		return nil
 	}
 	return &edriv1.BulkCutoff{Stamp: c.Stamp, Position: uint64(c.Position)}
 }
 
-func riskMessage(risk workflows.Risk) *edriv1.RepairRisk {
+func riskMessage(risk run.Risk) *edriv1.RepairRisk {
 	return &edriv1.RepairRisk{Kind: risk.Kind.String(), Run: risk.Run, Why: risk.Why, Fact: risk.Fact}
 }
 
-func pauseMessage(p workflows.RepairPause) *edriv1.RepairPause {
+func pauseMessage(p run.RepairPause) *edriv1.RepairPause {
 	return &edriv1.RepairPause{Run: p.Run, Workflow: p.Workflow, Why: p.Why, SameWork: p.SameWork, OtherWork: p.OtherWork}
 }

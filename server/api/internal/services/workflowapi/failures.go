@@ -6,10 +6,10 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/rpc"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -82,7 +82,7 @@ func unfinishedMessages(d *engine.Details) (list []*edriv1.UnfinishedWork) {
 	return list
 }
 
-func skippedMessages(s *workflows.Skipped) (list []*edriv1.SkippedRuns) {
+func skippedMessages(s *run.Skipped) (list []*edriv1.SkippedRuns) {
 	for kind := range s.Risks().Kinds() {
 		runs := s.Of(kind)
 		list = append(list, &edriv1.SkippedRuns{Kind: kind.String(), Runs: runs.Runs, Id: runs.ID, Number: runs.Number})

@@ -12,11 +12,11 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/rpc"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -103,11 +103,11 @@ func runToRepair(ctx context.Context, s *backend.Service, id string, number uint
 	v := s.Config.Node.View()
 	defer v.Close()
 	r, err := runFor(ctx, v, id, number, core.Control)
-	return r.Number, r.Status == workflows.Failed || r.Status == workflows.Canceled || r.Status == workflows.TimedOut, err
+	return r.Number, r.Status == run.Failed || r.Status == run.Canceled || r.Status == run.TimedOut, err
 }
 
 func planRetry(ctx context.Context, s *backend.Service, m *edriv1.RetryRun, preview bool) (engine.Plan, error) {
-	accept, err := workflows.ParseRisks(m.Accept...)
+	accept, err := run.ParseRisks(m.Accept...)
 	if err != nil {
 		return engine.Plan{}, err
 	}
@@ -120,7 +120,7 @@ func planRetry(ctx context.Context, s *backend.Service, m *edriv1.RetryRun, prev
 }
 
 func resetOf(m *edriv1.ResetRun) (engine.Reset, error) {
-	accept, err := workflows.ParseRisks(m.Accept...)
+	accept, err := run.ParseRisks(m.Accept...)
 	return engine.Reset{
 		Run: m.Id, Number: m.Number, Revision: event.Revision(m.Revision), DropSignals: m.DropSignals, Reason: m.Reason,
 		Repeat: m.Repeat, Accept: accept, Strict: m.Strict,

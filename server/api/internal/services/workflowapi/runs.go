@@ -15,13 +15,13 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/rpc"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 func registerRuns(t *rpc.Table) {
@@ -118,7 +118,7 @@ func getRun(ctx context.Context, s *backend.Service, m *edriv1.GetRunRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	run := runMessage(&r, &d)
+	message := runMessage(&r, &d)
 	permits, err := engine.PermitsOf(v, r.Number, s.Config.Node.Now())
 	if err != nil {
 		return nil, err
@@ -127,13 +127,13 @@ func getRun(ctx context.Context, s *backend.Service, m *edriv1.GetRunRequest) (*
 		if !p.Held && !auth.CallerOf(ctx).May(core.Read, core.Queues, p.Queue) {
 			p.Why = "" // it tells of the queue's limits and use
 		}
-		run.Permits = append(run.Permits, runwire.PermitMessage(p))
+		message.Permits = append(message.Permits, runwire.PermitMessage(p))
 	}
-	run.Worker = s.Config.Workflows.Holder(r.Number)
-	if n, known := s.Config.Workflows.Workers(workflows.Workflow{Type: r.Type, Version: r.Version}); known {
-		run.Workers = proto.Uint32(uint32(n))
+	message.Worker = s.Config.Workflows.Holder(r.Number)
+	if n, known := s.Config.Workflows.Workers(run.Workflow{Type: r.Type, Version: r.Version}); known {
+		message.Workers = proto.Uint32(uint32(n))
 	}
-	return run, nil
+	return message, nil
 }
 
 // runFor returns a run if the caller has one of some rights to its workflow.
@@ -216,7 +216,7 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 	return m
 }
 
-func rangeMessages(ranges []workflows.Range) (list []*edriv1.RevisionRange) {
+func rangeMessages(ranges []run.Range) (list []*edriv1.RevisionRange) {
 	for _, h := range ranges {
 		list = append(list, &edriv1.RevisionRange{From: uint64(h.From), To: uint64(h.To), Since: uint64(h.Since)})
 	}

@@ -10,12 +10,12 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/rpc"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 func registerWait(t *rpc.Table) {
@@ -72,13 +72,13 @@ func outcomeOf(ctx context.Context, s *backend.Service, m *edriv1.WaitRunRequest
 	if err := mayRun(ctx, s, m.Id, o.Number, core.Read, core.Start); err != nil {
 		return nil, err
 	}
-	if o.Status == workflows.Running && paused != nil {
+	if o.Status == run.Running && paused != nil {
 		return nil, paused
 	}
-	if o.Status == workflows.Running && s.Config.Lifetime.Err() != nil {
+	if o.Status == run.Running && s.Config.Lifetime.Err() != nil {
 		return nil, event.Errorf(event.CodeUnavailable, "the node is stopping")
 	}
-	if o.Status == workflows.Running && m.Wait == 0 {
+	if o.Status == run.Running && m.Wait == 0 {
 		return nil, context.Cause(ctx) // of the call, which is over: it has no outcome
 	}
 	return &edriv1.RunOutcome{

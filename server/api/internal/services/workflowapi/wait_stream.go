@@ -12,11 +12,11 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/rpc"
-	"github.com/edri-io/edri/workflows"
 )
 
 type (
@@ -106,6 +106,6 @@ func (w *waitStream) flush(send func([]byte) error) error {
 
 // waitFailure encodes the error of a wait in the form of a run's error.
 func waitFailure(err *event.Error) string {
-	b, _ := json.Marshal(workflows.Error{Type: "edri." + string(err.Code), Message: err.Error()}) // two texts
+	b, _ := json.Marshal(run.Error{Type: "edri." + string(err.Code), Message: err.Error()}) // two texts
 	return string(b)
 }

@@ -13,14 +13,14 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/runwire"
 	intwire "github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/rpc"
-	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
-	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 type (
@@ -40,7 +40,7 @@ type workStream struct {
 	inFlight *rpc.InFlight
 	// Buffers that flush uses again.
 	frame []byte
-	spare []workflows.Message
+	spare []run.Message
 }
 
 func registerWork(t *rpc.Table) {
@@ -151,7 +151,7 @@ func eachNumber(f *intwire.Fields, do func(uint64)) error {
 // loaded takes an edri.v1.WorkLoad.
 func (w *workStream) loaded(b []byte) error {
 	var steps, slots uint64
-	var l workflows.Load
+	var l run.Load
 	f := intwire.Walk(b)
 	for f.Next() {
 		switch f.Number {
@@ -177,7 +177,7 @@ func (w *workStream) answer(b []byte) error {
 	if err != nil {
 		return err
 	}
-	w.session.Answer(workflows.Answer{ID: m.Id, Result: []byte(m.Result), Err: failure})
+	w.session.Answer(run.Answer{ID: m.Id, Result: []byte(m.Result), Err: failure})
 	return nil
 }
 
@@ -188,7 +188,7 @@ func (w *workStream) submit(ctx context.Context, list [][]byte) error {
 		return nil
 	}
 	commits := make([][]byte, len(list))
-	names := make([]workflows.Advanced, len(list))
+	names := make([]run.Advanced, len(list))
 	for i, b := range list {
 		var err error
 		if commits[i], names[i], err = runwire.AdvanceCommit(b); err != nil {
@@ -207,7 +207,7 @@ func (w *workStream) submit(ctx context.Context, list [][]byte) error {
 }
 
 // done queues a result. It may be called by the goroutine that applies.
-func (w *workStream) done(of workflows.Advanced, result []byte, err *event.Error) {
+func (w *workStream) done(of run.Advanced, result []byte, err *event.Error) {
 	runwire.SetOutcome(&of, result, err)
 	w.session.Advanced(of)
 	w.inFlight.Finish()

@@ -1,13 +1,13 @@
-package wire
+package runwire
 
 import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // DefinitionMessage converts a definition to its protobuf message.
-func DefinitionMessage(d workflows.Definition) (*edriv1.DefineWorkflow, error) {
+func DefinitionMessage(d run.Definition) (*edriv1.DefineWorkflow, error) {
 	m := &edriv1.DefineWorkflow{
 		Name: d.Name, Version: d.Version, Description: d.Description,
 		RetentionAge: int64(d.RetentionAge), RetentionCount: d.RetentionCount,
@@ -24,7 +24,7 @@ func DefinitionMessage(d workflows.Definition) (*edriv1.DefineWorkflow, error) {
 }
 
 // AttributeTypeOf returns the type of an attribute in a DefineWorkflow.
-func AttributeTypeOf(m edriv1.WorkflowAttribute_Type) workflows.AttributeType {
+func AttributeTypeOf(m edriv1.WorkflowAttribute_Type) run.AttributeType {
 	for typ, number := range attributeTypes {
 		if number == m {
 			return typ
@@ -33,16 +33,16 @@ func AttributeTypeOf(m edriv1.WorkflowAttribute_Type) workflows.AttributeType {
 	return ""
 }
 
-var attributeTypes = map[workflows.AttributeType]edriv1.WorkflowAttribute_Type{
-	workflows.TypeString: edriv1.WorkflowAttribute_STRING, workflows.TypeNumber: edriv1.WorkflowAttribute_NUMBER,
-	workflows.TypeBool: edriv1.WorkflowAttribute_BOOL, workflows.TypeTime: edriv1.WorkflowAttribute_TIME,
+var attributeTypes = map[run.AttributeType]edriv1.WorkflowAttribute_Type{
+	run.TypeString: edriv1.WorkflowAttribute_STRING, run.TypeNumber: edriv1.WorkflowAttribute_NUMBER,
+	run.TypeBool: edriv1.WorkflowAttribute_BOOL, run.TypeTime: edriv1.WorkflowAttribute_TIME,
 }
 
 // Define registers a workflow's definition through the send callback.
 //
 // If the cluster still has a queue for the workflow and the code has none, Define sends a second message that
 // removes the queue. The first message cannot do that, because clusters without support for queues would refuse it.
-func Define(d workflows.Definition, send func(*edriv1.DefineWorkflow) (keptQueue bool, err error)) error {
+func Define(d run.Definition, send func(*edriv1.DefineWorkflow) (keptQueue bool, err error)) error {
 	m, err := DefinitionMessage(d)
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package workflows
+package run
 
 import (
 	"encoding/json"
@@ -10,13 +10,13 @@ import (
 // The most frequent records have hand-written encoders, which are three times as fast as encoding/json.
 // history_encode_test.go checks that the output is the same.
 
-func appendSeq(b []byte, seq uint64) []byte {
+func AppendSeq(b []byte, seq uint64) []byte {
 	b = append(b, `{"seq":`...)
 	b = strconv.AppendUint(b, seq, 10)
 	return append(b, '}')
 }
 
-func appendTimer(b []byte, seq uint64, d time.Duration) []byte {
+func AppendTimer(b []byte, seq uint64, d time.Duration) []byte {
 	b = append(b, `{"seq":`...)
 	b = strconv.AppendUint(b, seq, 10)
 	b = append(b, `,"for":"`...)
@@ -24,8 +24,8 @@ func appendTimer(b []byte, seq uint64, d time.Duration) []byte {
 	return append(b, `"}`...)
 }
 
-// appendStep appends a StepRecord whose Result and Heartbeat are compact JSON.
-func appendStep(b []byte, r *StepRecord) []byte {
+// AppendStep appends a StepRecord whose Result and Heartbeat are compact JSON.
+func AppendStep(b []byte, r *StepRecord) []byte {
 	if b == nil {
 		b = make([]byte, 0, 112+len(r.Name)+len(r.Result)+len(r.Heartbeat))
 	}
@@ -52,7 +52,7 @@ func appendStep(b []byte, r *StepRecord) []byte {
 	}
 	if r.Error != nil {
 		b = append(b, `,"error":`...)
-		b = append(b, mustMarshal(r.Error)...)
+		b = append(b, MustMarshal(r.Error)...)
 	}
 	if r.RetryIn != "" {
 		b = append(b, `,"retry_in":`...)

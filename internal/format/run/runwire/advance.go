@@ -1,4 +1,4 @@
-package wire
+package runwire
 
 import (
 	"encoding/json"
@@ -8,10 +8,10 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
-func advanceMessage(a *workflows.Advance) (*edriv1.AdvanceRun, error) {
+func advanceMessage(a *run.Advance) (*edriv1.AdvanceRun, error) {
 	m := &edriv1.AdvanceRun{Id: a.Run, Number: a.Number, Advance: a.Advance, Nonce: a.Nonce, Busy: a.Busy,
 		CarryFrom: uint64(a.CarryFrom), Unreceived: uint64(a.Unreceived), UnreceivedBytes: uint64(a.UnreceivedBytes),
 		AwaitedSignals: a.Signals, Rules: a.Rules, Version: a.Version, Strict: a.Strict, Traceparent: a.TraceParent, Tracestate: a.TraceState,
@@ -40,7 +40,7 @@ func advanceMessage(a *workflows.Advance) (*edriv1.AdvanceRun, error) {
 	return m, nil
 }
 
-func recordMessage(r *workflows.Record) (*edriv1.RunRecord, error) {
+func recordMessage(r *run.Record) (*edriv1.RunRecord, error) {
 	m := &edriv1.RunRecord{Entry: r.Entry, CallIds: r.CallIDs}
 	var err error
 	if r.Entry != 0 {
@@ -51,43 +51,43 @@ func recordMessage(r *workflows.Record) (*edriv1.RunRecord, error) {
 	return m, setCommand(m, r.Do)
 }
 
-func setCommand(m *edriv1.RunRecord, command workflows.Command) (err error) {
+func setCommand(m *edriv1.RunRecord, command run.Command) (err error) {
 	switch c := command.(type) {
 	case nil:
-	case workflows.SetTimer:
+	case run.SetTimer:
 		m.Do = &edriv1.RunRecord_SetTimer{SetTimer: &edriv1.SetRunTimer{Seq: c.Seq, After: int64(c.After)}}
-	case workflows.CancelTimer:
+	case run.CancelTimer:
 		m.Do = &edriv1.RunRecord_CancelTimer{CancelTimer: c.Seq}
-	case workflows.SendRequest:
+	case run.SendRequest:
 		var e *edriv1.CloudEvent
 		if e, err = eventMessage(&c.Event); err == nil {
 			m.Do = &edriv1.RunRecord_SendRequest{SendRequest: &edriv1.SendRunRequest{Seq: c.Seq, Stream: c.Stream, Event: e, Timeout: int64(c.Timeout), Call: c.Call}}
 		}
-	case workflows.DropRequest:
+	case run.DropRequest:
 		m.Do = &edriv1.RunRecord_DropRequest{DropRequest: c.Seq}
-	case workflows.AwaitEvent:
+	case run.AwaitEvent:
 		m.Do, err = awaitMessage(&c)
-	case workflows.DropEvent:
+	case run.DropEvent:
 		m.Do = &edriv1.RunRecord_DropEvent{DropEvent: c.Seq}
-	case workflows.StartChild:
+	case run.StartChild:
 		m.Do, err = childMessage(&c)
-	case workflows.CancelChild:
+	case run.CancelChild:
 		m.Do = &edriv1.RunRecord_CancelChild{CancelChild: &edriv1.CancelChildRun{Seq: c.Seq, Reason: c.Reason}}
-	case workflows.FinishUpdate:
+	case run.FinishUpdate:
 		f := &edriv1.FinishUpdate{Id: c.ID, Result: string(c.Result)}
 		f.Error, err = ErrorText(c.Err)
 		m.Do = &edriv1.RunRecord_FinishUpdate{FinishUpdate: f}
-	case workflows.SetAttributes:
+	case run.SetAttributes:
 		var b []byte
 		b, err = json.Marshal(c.Attributes)
 		m.Do = &edriv1.RunRecord_SetAttributes{SetAttributes: string(b)}
-	case workflows.AskPermit:
+	case run.AskPermit:
 		m.Do = &edriv1.RunRecord_AskPermit{AskPermit: &edriv1.AskPermit{Seq: c.Seq, Queue: declaredQueue(c.Queue), Key: c.Key, Priority: uint32(c.Priority)}}
-	case workflows.DropPermit:
+	case run.DropPermit:
 		m.Do = &edriv1.RunRecord_DropPermit{DropPermit: c.Seq}
-	case workflows.Send:
+	case run.Send:
 		m.Do, err = sendMessage(&c)
-	case workflows.End:
+	case run.End:
 		m.Do, err = endMessage(&c)
 	default:
 		err = fmt.Errorf("a record does %T", command)
@@ -104,7 +104,7 @@ func eventMessage(e *event.Event) (*edriv1.CloudEvent, error) {
 	return m, proto.Unmarshal(b, m)
 }
 
-func awaitMessage(c *workflows.AwaitEvent) (*edriv1.RunRecord_AwaitEvent, error) {
+func awaitMessage(c *run.AwaitEvent) (*edriv1.RunRecord_AwaitEvent, error) {
 	a := &edriv1.AwaitRunEvent{Seq: c.Seq, Type: c.Type, StreamPrefix: c.StreamPrefix, After: uint64(c.After)}
 	if c.Filter != nil && !c.Filter.IsZero() {
 		b, err := json.Marshal(c.Filter)
@@ -123,13 +123,13 @@ func awaitMessage(c *workflows.AwaitEvent) (*edriv1.RunRecord_AwaitEvent, error)
 	return &edriv1.RunRecord_AwaitEvent{AwaitEvent: a}, nil
 }
 
-var closePolicies = map[workflows.ClosePolicy]edriv1.StartChildRun_OnClose{
-	"": edriv1.StartChildRun_TERMINATE, workflows.CloseTerminate: edriv1.StartChildRun_TERMINATE,
-	workflows.CloseCancel: edriv1.StartChildRun_CANCEL, workflows.CloseAbandon: edriv1.StartChildRun_ABANDON,
-	workflows.CloseDefault: edriv1.StartChildRun_DEFAULT,
+var closePolicies = map[run.ClosePolicy]edriv1.StartChildRun_OnClose{
+	"": edriv1.StartChildRun_TERMINATE, run.CloseTerminate: edriv1.StartChildRun_TERMINATE,
+	run.CloseCancel: edriv1.StartChildRun_CANCEL, run.CloseAbandon: edriv1.StartChildRun_ABANDON,
+	run.CloseDefault: edriv1.StartChildRun_DEFAULT,
 }
 
-func childMessage(c *workflows.StartChild) (*edriv1.RunRecord_StartChild, error) {
+func childMessage(c *run.StartChild) (*edriv1.RunRecord_StartChild, error) {
 	onClose, ok := closePolicies[c.OnClose]
 	if !ok {
 		return nil, event.Errorf(event.CodeInvalid, "on close: there is no policy %q", c.OnClose)
@@ -138,7 +138,7 @@ func childMessage(c *workflows.StartChild) (*edriv1.RunRecord_StartChild, error)
 	return &edriv1.RunRecord_StartChild{StartChild: &edriv1.StartChildRun{Seq: c.Seq, Start: start, OnClose: onClose, WaitForId: c.WaitForID}}, err
 }
 
-func endMessage(c *workflows.End) (*edriv1.RunRecord_End, error) {
+func endMessage(c *run.End) (*edriv1.RunRecord_End, error) {
 	m := &edriv1.EndRun{Status: StatusMessage(c.Status), Result: string(c.Result), Insist: c.Insist, Carried: uint64(c.Carried)}
 	var err error
 	if m.Error, err = ErrorText(c.Err); err != nil {
@@ -155,7 +155,7 @@ func endMessage(c *workflows.End) (*edriv1.RunRecord_End, error) {
 	return &edriv1.RunRecord_End{End: m}, nil
 }
 
-func sendMessage(c *workflows.Send) (*edriv1.RunRecord_Send, error) {
+func sendMessage(c *run.Send) (*edriv1.RunRecord_Send, error) {
 	m := &edriv1.RunSend{Seq: c.Seq}
 	switch {
 	case c.Start != nil:

@@ -1,10 +1,10 @@
-package workflows
+package run
 
 import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/internal/format/effect"
 )
 
 // Advance is the progress of a run in one atomic commit. It conflicts only with another advance
@@ -55,9 +55,10 @@ type Advance struct {
 	TraceParent, TraceState string
 	// Effects are the effects of one step whose result is in Records. Their events have an id, a source and
 	// the run's correlation.
-	Effects managers.Effects
+	Effects effect.Effects
 
-	sure bool // the worker asked the leader for new inputs before the code got the step results
+	// Sure says that the worker asked the leader for new inputs before the code got the step results. It is not sent.
+	Sure bool
 }
 
 // Block says why a run cannot go on.
@@ -195,7 +196,7 @@ type Send struct {
 	Start  *Start
 	Run    string // ID of the run that gets Signal
 	Signal *Signal
-	Later  *managers.Append
+	Later  *effect.Append
 }
 
 // End ends the run.
@@ -244,9 +245,9 @@ func (DropPermit) command() {}
 
 func (Send) command() {}
 
-// size estimates the bytes that a record and its command need in a commit. The worker uses it to split a
+// Size estimates the bytes that a record and its command need in a commit. The worker uses it to split a
 // run's progress over several commits if one would be too large.
-func (r *Record) size() int {
+func (r *Record) Size() int {
 	n := len(r.Data)
 	switch c := r.Do.(type) {
 	case SendRequest:
@@ -254,7 +255,7 @@ func (r *Record) size() int {
 	case AwaitEvent:
 		n += len(r.Data)
 		if c.Filter != nil {
-			n += len(mustMarshal(c.Filter))
+			n += len(MustMarshal(c.Filter))
 		}
 	case StartChild:
 		n += len(c.Start.Input) + len(c.Start.Memo)
@@ -275,13 +276,13 @@ func (e *End) size() int {
 	}
 	signals := 0
 	for i := range e.Signals {
-		signals += e.Signals[i].size()
+		signals += SignalSize(&e.Signals[i])
 	}
-	return n + min(signals, maxEndSignalBytes) // further signals are sent in earlier commits
+	return n + min(signals, MaxEndSignalBytes) // further signals are sent in earlier commits
 }
 
-// effectsSize estimates the bytes that effects need in a commit.
-func effectsSize(e *managers.Effects) (n int) {
+// EffectsSize estimates the bytes that effects need in a commit.
+func EffectsSize(e *effect.Effects) (n int) {
 	for i := range e.Appends {
 		n += len(e.Appends[i].Event.Data)
 	}
@@ -312,4 +313,24 @@ func (s *Send) signal() *Signal {
 		return s.Start.Signal
 	}
 	return s.Signal
+}
+
+// When a run continues as new, its unreceived signals go to the next run. A few are sent with the End command. They
+// become part of the next run's first event, so its code has them from the start.
+//
+// The rest are sent in commits before the end, in batches that fit a commit. All these signals are in the history,
+// so another worker can restart the transfer.
+const (
+	MaxEndSignals     = 400
+	MaxEndSignalBytes = 256 << 10
+	MaxCarry          = 500
+	MaxCarryBytes     = 512 << 10
+)
+
+// AddWords adds words to the event's attribute callids.
+func (r *Record) AddWords(words string) {
+	if r.CallIDs != "" {
+		words = r.CallIDs + " " + words
+	}
+	r.CallIDs = words
 }

@@ -1,4 +1,4 @@
-package wire
+package runwire
 
 import (
 	"time"
@@ -8,12 +8,12 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Decode reads an edri.v1.WorkResponse. The messages do not share memory with b.
-func Decode(b []byte) ([]workflows.Message, error) {
-	var messages []workflows.Message
+func Decode(b []byte) ([]run.Message, error) {
+	var messages []run.Message
 	var now time.Time
 	f := wire.Walk(b)
 	for f.Next() {
@@ -36,7 +36,7 @@ func Decode(b []byte) ([]workflows.Message, error) {
 	return messages, f.Err()
 }
 
-func decodeWorkItem(b []byte) (m workflows.Message, err error) {
+func decodeWorkItem(b []byte) (m run.Message, err error) {
 	known := false
 	f := wire.Walk(b)
 	for f.Next() {
@@ -50,7 +50,7 @@ func decodeWorkItem(b []byte) (m workflows.Message, err error) {
 		} else if body, ok := f.Bytes(4); ok {
 			m.Query, err = decodeRunQuery(body)
 		} else if number, ok := f.Varint(5); ok {
-			m.Drain = &workflows.Drain{Number: number}
+			m.Drain = &run.Drain{Number: number}
 		} else if body, ok := f.Bytes(6); ok {
 			m.Revoke, err = decodeRevoke(body)
 		} else if body, ok := f.Bytes(7); ok {
@@ -75,20 +75,20 @@ func timeOf(nanoseconds int64) time.Time {
 	return time.Unix(0, nanoseconds).UTC()
 }
 
-func decodeGiveBack(b []byte) (*workflows.GiveBack, error) {
+func decodeGiveBack(b []byte) (*run.GiveBack, error) {
 	var m edriv1.GiveBackRuns // this message is rare, so the slower generated decoder is enough
 	if err := proto.Unmarshal(b, &m); err != nil {
 		return nil, err
 	}
-	g := &workflows.GiveBack{Most: int(m.Most)}
+	g := &run.GiveBack{Most: int(m.Most)}
 	for _, of := range m.Workflows {
-		g.Workflows = append(g.Workflows, workflows.Workflow{Type: of.Type, Version: of.Version})
+		g.Workflows = append(g.Workflows, run.Workflow{Type: of.Type, Version: of.Version})
 	}
 	return g, nil
 }
 
-func decodeAssign(b []byte) (*workflows.Assign, error) {
-	a := new(workflows.Assign)
+func decodeAssign(b []byte) (*run.Assign, error) {
+	a := new(run.Assign)
 	f := wire.Walk(b)
 	for f.Next() {
 		var err error
@@ -108,7 +108,7 @@ func decodeAssign(b []byte) (*workflows.Assign, error) {
 	return a, f.Err()
 }
 
-func decodeRunState(b []byte) (r workflows.Run, err error) {
+func decodeRunState(b []byte) (r run.Run, err error) {
 	f := wire.Walk(b)
 	for f.Next() {
 		if v, ok := f.Bytes(1); ok {
@@ -142,7 +142,7 @@ func decodeRunState(b []byte) (r workflows.Run, err error) {
 	return r, f.Err()
 }
 
-func decodeRange(b []byte) (r workflows.Range, err error) {
+func decodeRange(b []byte) (r run.Range, err error) {
 	f := wire.Walk(b)
 	for f.Next() {
 		if v, ok := f.Varint(1); ok {
@@ -156,8 +156,8 @@ func decodeRange(b []byte) (r workflows.Range, err error) {
 	return r, f.Err()
 }
 
-func appendEntry(list []workflows.Entry, b []byte) ([]workflows.Entry, error) {
-	var e workflows.Entry
+func appendEntry(list []run.Entry, b []byte) ([]run.Entry, error) {
+	var e run.Entry
 	f := wire.Walk(b)
 	for f.Next() {
 		if v, ok := f.Varint(1); ok {
@@ -173,8 +173,8 @@ func appendEntry(list []workflows.Entry, b []byte) ([]workflows.Entry, error) {
 	return append(list, e), f.Err()
 }
 
-func decodeEntries(b []byte) (*workflows.Entries, error) {
-	e := new(workflows.Entries)
+func decodeEntries(b []byte) (*run.Entries, error) {
+	e := new(run.Entries)
 	f := wire.Walk(b)
 	for f.Next() {
 		if v, ok := f.Varint(1); ok {
@@ -191,8 +191,8 @@ func decodeEntries(b []byte) (*workflows.Entries, error) {
 	return e, f.Err()
 }
 
-func decodeAdvanced(b []byte) (*workflows.Advanced, error) {
-	a := new(workflows.Advanced)
+func decodeAdvanced(b []byte) (*run.Advanced, error) {
+	a := new(run.Advanced)
 	f := wire.Walk(b)
 	for f.Next() {
 		if v, ok := f.Varint(1); ok {
@@ -211,8 +211,8 @@ func decodeAdvanced(b []byte) (*workflows.Advanced, error) {
 	return a, f.Err()
 }
 
-func decodeRunQuery(b []byte) (*workflows.Query, error) {
-	q := new(workflows.Query)
+func decodeRunQuery(b []byte) (*run.Query, error) {
+	q := new(run.Query)
 	f := wire.Walk(b)
 	for f.Next() {
 		if v, ok := f.Varint(1); ok {
@@ -236,8 +236,8 @@ func decodeRunQuery(b []byte) (*workflows.Query, error) {
 	return q, f.Err()
 }
 
-func decodeRevoke(b []byte) (*workflows.Revoke, error) {
-	r := new(workflows.Revoke)
+func decodeRevoke(b []byte) (*run.Revoke, error) {
+	r := new(run.Revoke)
 	f := wire.Walk(b)
 	for f.Next() {
 		if v, ok := f.Varint(1); ok {

@@ -1,4 +1,4 @@
-package wire
+package runwire
 
 import (
 	"reflect"
@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // The decoder for the leader's messages is written by hand: it must agree with the schema.
@@ -19,12 +19,12 @@ func TestWhatTheLeaderSaysIsReadAsTheSchemaHasIt(t *testing.T) {
 		Id: "o-1", Number: 7, Type: "order", Version: 2, Advance: 3, Entry: 4, Ended: true, Correlation: "c",
 		History: []*edriv1.RevisionRange{{From: 1, To: 5, Since: 9}, {From: 8, To: 8, Since: 9}},
 	}
-	run := workflows.Run{
+	wanted := run.Run{
 		ID: "o-1", Number: 7, Type: "order", Version: 2, Advance: 3, Entry: 4, Ended: true, Correlation: "c",
-		History: []workflows.Range{{From: 1, To: 5, Since: 9}, {From: 8, To: 8, Since: 9}},
+		History: []run.Range{{From: 1, To: 5, Since: 9}, {From: 8, To: 8, Since: 9}},
 	}
 	entries := []*edriv1.RunEntry{{Number: 5, Kind: "signal.received", Time: 6, Data: "{}"}, {Number: 6, Kind: "timer.fired", Time: 7}}
-	read := []workflows.Entry{{Number: 5, Kind: "signal.received", Time: time.Unix(0, 6).UTC(), Data: []byte("{}")}, {Number: 6, Kind: "timer.fired", Time: time.Unix(0, 7).UTC()}}
+	read := []run.Entry{{Number: 5, Kind: "signal.received", Time: time.Unix(0, 6).UTC(), Data: []byte("{}")}, {Number: 6, Kind: "timer.fired", Time: time.Unix(0, 7).UTC()}}
 	first := event.Event{ID: "7/1", Source: "/s", Type: "edri.workflow.started"}
 	recorded := &edriv1.RecordedEvent{Position: 9, Revision: 1, Stream: "run/o-1", Stamp: 10, Event: &edriv1.CloudEvent{}}
 	if err := proto.Unmarshal(event.AppendEvent(nil, &first), recorded.Event); err != nil {
@@ -47,17 +47,17 @@ func TestWhatTheLeaderSaysIsReadAsTheSchemaHasIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []workflows.Message{
-		{Assign: &workflows.Assign{Run: run, Entries: read, Events: []event.Recorded{
+	want := []run.Message{
+		{Assign: &run.Assign{Run: wanted, Entries: read, Events: []event.Recorded{
 			{Event: first, Position: 9, Revision: 1, Stream: "run/o-1", Stamp: time.Unix(0, 10).UTC()},
 		}}},
-		{Entries: &workflows.Entries{Number: 7, Entries: read}},
-		{Advanced: &workflows.Advanced{Number: 7, Advance: 4, Revision: 6}},
-		{Advanced: &workflows.Advanced{Number: 7, Advance: 4, Err: event.Errorf(event.CodeRunEnded, "m")}},
-		{Query: &workflows.Query{ID: 8, Run: run, Name: "state", Input: []byte("1")}},
-		{Drain: &workflows.Drain{Number: 7}},
-		{Revoke: &workflows.Revoke{Number: 7, Reason: "r"}},
-		{GiveBack: &workflows.GiveBack{Most: 3, Workflows: []workflows.Workflow{{Type: "order", Version: 2}}}},
+		{Entries: &run.Entries{Number: 7, Entries: read}},
+		{Advanced: &run.Advanced{Number: 7, Advance: 4, Revision: 6}},
+		{Advanced: &run.Advanced{Number: 7, Advance: 4, Err: event.Errorf(event.CodeRunEnded, "m")}},
+		{Query: &run.Query{ID: 8, Run: wanted, Name: "state", Input: []byte("1")}},
+		{Drain: &run.Drain{Number: 7}},
+		{Revoke: &run.Revoke{Number: 7, Reason: "r"}},
+		{GiveBack: &run.GiveBack{Most: 3, Workflows: []run.Workflow{{Type: "order", Version: 2}}}},
 	}
 	for i := range want {
 		if i >= len(got) || !reflect.DeepEqual(got[i], want[i]) {

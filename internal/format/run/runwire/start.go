@@ -1,4 +1,4 @@
-package wire
+package runwire
 
 import (
 	"encoding/json"
@@ -7,12 +7,12 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // StartMessage converts the start of a run to its protobuf message. It returns the error code "invalid" for
 // an unknown policy.
-func StartMessage(s workflows.Start) (*edriv1.StartRun, error) {
+func StartMessage(s run.Start) (*edriv1.StartRun, error) {
 	if err := s.CheckPassSignal(); err != nil {
 		return nil, err
 	}
@@ -21,7 +21,7 @@ func StartMessage(s workflows.Start) (*edriv1.StartRun, error) {
 
 // startMessage is like StartMessage, but allows PassSignal together with Start.Cause. That is safe for a
 // worker, which gives each run that it starts a unique cause.
-func startMessage(s workflows.Start) (*edriv1.StartRun, error) {
+func startMessage(s run.Start) (*edriv1.StartRun, error) {
 	m := &edriv1.StartRun{
 		Id: s.ID, Type: s.Type, Version: s.Version, Input: string(s.Input), Delay: int64(s.Delay), Timeout: int64(s.Timeout),
 		Memo: string(s.Memo), Correlation: s.Correlation, Signal: SignalMessage(s.Signal), Priority: uint32(s.Priority), Cause: s.Cause,
@@ -35,7 +35,7 @@ func startMessage(s workflows.Start) (*edriv1.StartRun, error) {
 		return nil, event.Errorf(event.CodeInvalid, "conflict: there is no policy %q", s.Conflict)
 	}
 	if len(s.Attributes) > 0 {
-		if err := workflows.CheckAttributes(s.Attributes); err != nil {
+		if err := run.CheckAttributes(s.Attributes); err != nil {
 			return nil, err
 		}
 		b, err := json.Marshal(s.Attributes)
@@ -48,8 +48,8 @@ func startMessage(s workflows.Start) (*edriv1.StartRun, error) {
 }
 
 // StartOf is the inverse of StartMessage.
-func StartOf(m *edriv1.StartRun) (workflows.Start, error) {
-	s := workflows.Start{
+func StartOf(m *edriv1.StartRun) (run.Start, error) {
+	s := run.Start{
 		ID: m.Id, Type: m.Type, Version: m.Version, Input: []byte(m.Input), Delay: time.Duration(m.Delay),
 		Timeout: time.Duration(m.Timeout), Memo: []byte(m.Memo), Correlation: m.Correlation, Priority: int(m.Priority), Cause: m.Cause,
 		PassSignal: m.PassSignal, SameWorkflow: m.SameWorkflow,
@@ -65,7 +65,7 @@ func StartOf(m *edriv1.StartRun) (workflows.Start, error) {
 		}
 	}
 	if m.Signal != nil {
-		s.Signal = &workflows.Signal{Name: m.Signal.Name, Input: []byte(m.Signal.Input)}
+		s.Signal = &run.Signal{Name: m.Signal.Name, Input: []byte(m.Signal.Input)}
 	}
 	if m.Attributes == "" {
 		return s, nil
@@ -79,7 +79,7 @@ func StartOf(m *edriv1.StartRun) (workflows.Start, error) {
 // ResetMessage returns the operation that makes the nodes reset a run. It takes the last revision that the caller
 // has read (through), and the signals up to that revision that the new run receives again. It also takes the
 // outcomes of the child runs that are not started again.
-func ResetMessage(m *edriv1.ResetRun, number uint64, through event.Revision, signals []workflows.Signal, children []string) *edriv1.ResetRun {
+func ResetMessage(m *edriv1.ResetRun, number uint64, through event.Revision, signals []run.Signal, children []string) *edriv1.ResetRun {
 	op := &edriv1.ResetRun{
 		Children: children,
 		Id:       m.Id, Number: number, Revision: m.Revision, Reason: m.Reason, DropSignals: m.DropSignals, Through: uint64(through),
@@ -91,19 +91,19 @@ func ResetMessage(m *edriv1.ResetRun, number uint64, through event.Revision, sig
 }
 
 // SignalMessage converts a signal to its protobuf message. It returns nil if s is nil.
-func SignalMessage(s *workflows.Signal) *edriv1.RunSignal {
+func SignalMessage(s *run.Signal) *edriv1.RunSignal {
 	if s == nil {
 		return nil
 	}
 	return &edriv1.RunSignal{Name: s.Name, Input: string(s.Input)}
 }
 
-var reuses = map[workflows.ReusePolicy]edriv1.StartRun_Reuse{
-	"": edriv1.StartRun_ALWAYS, workflows.ReuseAlways: edriv1.StartRun_ALWAYS,
-	workflows.ReuseIfFailed: edriv1.StartRun_IF_FAILED, workflows.ReuseNever: edriv1.StartRun_NEVER,
+var reuses = map[run.ReusePolicy]edriv1.StartRun_Reuse{
+	"": edriv1.StartRun_ALWAYS, run.ReuseAlways: edriv1.StartRun_ALWAYS,
+	run.ReuseIfFailed: edriv1.StartRun_IF_FAILED, run.ReuseNever: edriv1.StartRun_NEVER,
 }
 
-var conflicts = map[workflows.ConflictPolicy]edriv1.StartRun_Conflict{
-	"": edriv1.StartRun_FAIL, workflows.ConflictFail: edriv1.StartRun_FAIL,
-	workflows.ConflictUse: edriv1.StartRun_USE, workflows.ConflictTerminate: edriv1.StartRun_TERMINATE,
+var conflicts = map[run.ConflictPolicy]edriv1.StartRun_Conflict{
+	"": edriv1.StartRun_FAIL, run.ConflictFail: edriv1.StartRun_FAIL,
+	run.ConflictUse: edriv1.StartRun_USE, run.ConflictTerminate: edriv1.StartRun_TERMINATE,
 }

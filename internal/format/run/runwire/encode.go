@@ -1,10 +1,10 @@
-package wire
+package runwire
 
 import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	intwire "github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 )
 
 // maxFrame limits the bytes in a frame to a worker. A larger message gets a frame of its own. The worker
@@ -14,12 +14,12 @@ const maxFrame = 1 << 20
 // Frames encodes messages into frames, and calls the send callback for each frame. The first frame has the
 // cluster's time. Frames encodes into the given buffer, and returns that buffer for reuse. The callback must not
 // keep a frame.
-func Frames(spare []byte, messages []workflows.Message, now int64, send func(frame []byte) error) ([]byte, error) {
+func Frames(spare []byte, messages []run.Message, now int64, send func(frame []byte) error) ([]byte, error) {
 	frame := intwire.AppendUint(spare[:0], 2, uint64(now))
 	var item []byte
 	for i := range messages {
 		for rest := &messages[i]; rest != nil; {
-			var m workflows.Message
+			var m run.Message
 			m, rest = splitEntries(rest)
 			item = appendItem(item[:0], &m)
 			if len(frame) > 0 && len(frame)+len(item) > maxFrame {
@@ -36,10 +36,10 @@ func Frames(spare []byte, messages []workflows.Message, now int64, send func(fra
 
 // splitEntries splits a message whose entries (inputs for a run) do not fit into one frame, because a worker limits
 // the size of the frames that it reads. The second result has the remaining entries, and is nil if all entries fit.
-func splitEntries(m *workflows.Message) (first workflows.Message, rest *workflows.Message) {
+func splitEntries(m *run.Message) (first run.Message, rest *run.Message) {
 	first = *m
 	var number uint64
-	var entries []workflows.Entry
+	var entries []run.Entry
 	switch {
 	case m.Assign != nil:
 		number, entries = m.Assign.Run.Number, m.Assign.Entries
@@ -58,14 +58,14 @@ func splitEntries(m *workflows.Message) (first workflows.Message, rest *workflow
 		some.Entries = entries[:n]
 		first.Assign = &some
 	} else {
-		first.Entries = &workflows.Entries{Number: number, Entries: entries[:n]}
+		first.Entries = &run.Entries{Number: number, Entries: entries[:n]}
 	}
 	all := m.Entries != nil && m.Entries.All // only the last part has the flag All
-	return first, &workflows.Message{Entries: &workflows.Entries{Number: number, Entries: entries[n:], All: all}}
+	return first, &run.Message{Entries: &run.Entries{Number: number, Entries: entries[n:], All: all}}
 }
 
 // appendItem appends a message as WorkResponse.items.
-func appendItem(dst []byte, m *workflows.Message) []byte {
+func appendItem(dst []byte, m *run.Message) []byte {
 	var item []byte
 	var space [3][1 << 10]byte // for the frequent messages
 	switch {
@@ -108,7 +108,7 @@ func appendItem(dst []byte, m *workflows.Message) []byte {
 	return intwire.AppendMessage(dst, 1, item)
 }
 
-func appendRunState(dst []byte, r *workflows.Run) []byte {
+func appendRunState(dst []byte, r *run.Run) []byte {
 	dst = intwire.AppendBytes(dst, 1, r.ID)
 	dst = intwire.AppendUint(dst, 2, r.Number)
 	dst = intwire.AppendBytes(dst, 3, r.Type)
@@ -124,7 +124,7 @@ func appendRunState(dst []byte, r *workflows.Run) []byte {
 }
 
 // appendRunEntries encodes a run's inbox entries as a repeated protobuf field with the given number.
-func appendRunEntries(dst []byte, list []workflows.Entry, field uint32) []byte {
+func appendRunEntries(dst []byte, list []run.Entry, field uint32) []byte {
 	for i := range list {
 		e := &list[i]
 		b := intwire.AppendBytes(intwire.AppendUint(nil, 1, e.Number), 2, e.Kind)

@@ -1,17 +1,17 @@
-package wire
+package runwire
 
 import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run"
 	intwire "github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/workflows"
 )
 
 // AdvanceCommit converts a worker's edri.v1.Advancing message to a commit. The commit has the run's progress first,
 // and then a step's effects. AdvanceCommit also prepares the answer to the worker, with the numbers of the run and
 // of this commit.
-func AdvanceCommit(b []byte) (commit []byte, of workflows.Advanced, err error) {
+func AdvanceCommit(b []byte) (commit []byte, of run.Advanced, err error) {
 	advance, effects, err := splitAdvancing(b)
 	if err != nil {
 		return nil, of, err
@@ -42,7 +42,7 @@ func splitAdvancing(b []byte) (advance, effects []byte, err error) {
 	return advance, effects, f.Err()
 }
 
-func nameOfAdvance(b []byte) (of workflows.Advanced, err error) {
+func nameOfAdvance(b []byte) (of run.Advanced, err error) {
 	f := intwire.Walk(b)
 	for f.Next() {
 		switch f.Number {
@@ -57,7 +57,7 @@ func nameOfAdvance(b []byte) (of workflows.Advanced, err error) {
 
 // SetOutcome fills in the answer to a worker that has asked to commit a run's progress. Pass the encoded
 // edri.v1.CommitResult if the commit was executed, or else the error.
-func SetOutcome(of *workflows.Advanced, result []byte, refused *event.Error) {
+func SetOutcome(of *run.Advanced, result []byte, refused *event.Error) {
 	of.Err = whyNoAdvance(refused)
 	if refused == nil {
 		of.Revision, of.Err = resultOfAdvance(result)

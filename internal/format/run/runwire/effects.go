@@ -1,4 +1,4 @@
-package wire
+package runwire
 
 import (
 	"cmp"
@@ -11,15 +11,15 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/effect"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run"
 	intwire "github.com/edri-io/edri/internal/format/wire"
-	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/workflows"
 )
 
 // EncodeEffects encodes each effect as one element of Commit.ops. The order is: checks, cancellations, appends, key
 // changes, and then starts and signals.
-func EncodeEffects(effects *managers.Effects) ([][]byte, error) {
+func EncodeEffects(effects *effect.Effects) ([][]byte, error) {
 	count := effects.Len()
 	encoded := make([][]byte, 0, count)
 	for len(encoded) < count {
@@ -35,7 +35,7 @@ func EncodeEffects(effects *managers.Effects) ([][]byte, error) {
 	return encoded, nil
 }
 
-func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
+func encodeEffect(effects *effect.Effects, i int) ([]byte, error) {
 	if i < len(effects.Checks) {
 		return EncodeStreamCheck(effects.Checks[i])
 	}
@@ -82,8 +82,8 @@ func withFailIfDuplicate(element []byte) []byte {
 	})
 }
 
-func encodeKeyChange(k managers.KeyChange) ([]byte, error) {
-	k.Bucket = cmp.Or(k.Bucket, managers.DefaultBucket)
+func encodeKeyChange(k effect.KeyChange) ([]byte, error) {
+	k.Bucket = cmp.Or(k.Bucket, effect.DefaultBucket)
 	switch {
 	case k.CheckOnly && k.Expected == nil:
 		return nil, event.Errorf(event.CodeInvalid, "the check of key %q needs an expected revision", k.Key)
@@ -96,7 +96,7 @@ func encodeKeyChange(k managers.KeyChange) ([]byte, error) {
 	return EncodeOp(ops.PutKey, PutKey(&k))
 }
 
-func laterMessage(a *managers.Append) (*edriv1.AppendLater, error) {
+func laterMessage(a *effect.Append) (*edriv1.AppendLater, error) {
 	if a.Expected != event.ExpectAny {
 		return nil, event.Errorf(event.CodeInvalid, "expected: a delayed event takes no condition on its stream")
 	}
@@ -113,7 +113,7 @@ func laterMessage(a *managers.Append) (*edriv1.AppendLater, error) {
 	return m, err
 }
 
-func encodeRunChange(c *managers.RunChange) ([]byte, error) {
+func encodeRunChange(c *effect.RunChange) ([]byte, error) {
 	switch {
 	case (c.Cancel || c.Terminate) && (c.Workflow != "" || c.Signal != "" || c.Cancel == c.Terminate):
 		return nil, event.Errorf(event.CodeInvalid, "run %q: use separate changes to start, signal, cancel or terminate a run", c.ID)
@@ -122,22 +122,22 @@ func encodeRunChange(c *managers.RunChange) ([]byte, error) {
 	case c.Terminate:
 		return EncodeOp(ops.TerminateRun, &edriv1.TerminateRun{Id: c.ID, Reason: c.Reason})
 	}
-	var signal *workflows.Signal
+	var signal *run.Signal
 	if c.Signal != "" {
-		signal = &workflows.Signal{Name: c.Signal, Input: c.SignalInput}
+		signal = &run.Signal{Name: c.Signal, Input: c.SignalInput}
 	}
 	if c.Workflow == "" {
 		return EncodeOp(ops.SignalRun, &edriv1.SignalRun{Id: c.ID, Signal: SignalMessage(signal)})
 	}
-	start := workflows.Start{
+	start := run.Start{
 		ID: c.ID, Type: c.Workflow, Input: c.Input, Attributes: c.Attributes, Priority: c.Priority, Correlation: c.Correlation, Signal: signal,
 		Cause: c.Cause, PassSignal: c.PassSignal, SameWorkflow: c.SameWorkflow,
 	}
 	if signal != nil {
-		start.Conflict = workflows.ConflictUse
+		start.Conflict = run.ConflictUse
 	}
 	if c.Once {
-		start.Conflict, start.Reuse, start.SameWorkflow = workflows.ConflictUse, workflows.ReuseNever, true
+		start.Conflict, start.Reuse, start.SameWorkflow = run.ConflictUse, run.ReuseNever, true
 	}
 	m, err := startMessage(start)
 	if err != nil {
@@ -186,7 +186,7 @@ func EncodeAppend(stream string, expected event.Expected, e *event.Event) ([]byt
 }
 
 // EncodeStreamCheck encodes the operation check_stream, which requires that a stream exists or is at a revision.
-func EncodeStreamCheck(check managers.StreamCheck) ([]byte, error) {
+func EncodeStreamCheck(check effect.StreamCheck) ([]byte, error) {
 	if err := event.CheckStream("stream", check.Stream); err != nil {
 		return nil, err
 	}
@@ -208,13 +208,13 @@ var scratches = sync.Pool{New: func() any { return new([]byte) }}
 const maxScratch = 64 << 10
 
 // PutKey converts a change that sets a key's value to its protobuf message.
-func PutKey(k *managers.KeyChange) *edriv1.PutKey {
+func PutKey(k *effect.KeyChange) *edriv1.PutKey {
 	m := &edriv1.PutKey{
 		Bucket: k.Bucket, Key: k.Key, Value: k.Value, ContentType: k.ContentType, Revision: (*uint64)(k.Expected),
 	}
 	switch k.TTL {
 	case 0:
-	case managers.NoTTL:
+	case effect.NoTTL:
 		m.Ttl = proto.Int64(0)
 	default:
 		m.Ttl = proto.Int64(int64(k.TTL))

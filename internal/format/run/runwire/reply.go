@@ -1,4 +1,4 @@
-package wire
+package runwire
 
 import (
 	"slices"
@@ -8,12 +8,12 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/spans"
-	"github.com/edri-io/edri/workflows"
 )
 
 // Hello returns a worker's first frame, an edri.v1.WorkRequest.
-func Hello(w workflows.Worker) ([]byte, error) {
+func Hello(w run.Worker) ([]byte, error) {
 	hello := &edriv1.WorkRequest{
 		Worker: w.Name, Credits: uint32(w.Credits), Rules: w.Rules, FirstRules: w.FirstRules,
 		Instance: w.Instance, Resumes: w.Resumes, Sdk: w.SDK,
@@ -28,19 +28,19 @@ func Hello(w workflows.Worker) ([]byte, error) {
 }
 
 // WorkerOf returns the worker that a first frame describes. It is the inverse of Hello.
-func WorkerOf(m *edriv1.WorkRequest) workflows.Worker {
-	w := workflows.Worker{Name: m.Worker, Credits: int(min(m.Credits, 1<<20)), Rules: m.Rules, FirstRules: m.FirstRules, Instance: m.Instance, Resumes: m.Resumes, SDK: m.Sdk}
+func WorkerOf(m *edriv1.WorkRequest) run.Worker {
+	w := run.Worker{Name: m.Worker, Credits: int(min(m.Credits, 1<<20)), Rules: m.Rules, FirstRules: m.FirstRules, Instance: m.Instance, Resumes: m.Resumes, SDK: m.Sdk}
 	for _, v := range m.Workflows {
-		w.Workflows = append(w.Workflows, workflows.Workflow{Type: v.Type, Version: v.Version})
+		w.Workflows = append(w.Workflows, run.Workflow{Type: v.Type, Version: v.Version})
 	}
 	for _, h := range m.Held {
-		w.Held = append(w.Held, workflows.Held{Number: h.Number, Advance: h.Advance})
+		w.Held = append(w.Held, run.Held{Number: h.Number, Advance: h.Advance})
 	}
 	return w
 }
 
 // EncodeReply returns a worker's reply as fields of an edri.v1.WorkRequest.
-func EncodeReply(r workflows.Reply) ([]byte, error) {
+func EncodeReply(r run.Reply) ([]byte, error) {
 	m := &edriv1.WorkRequest{Credits: uint32(r.Credits)}
 	if l := r.Load; l != nil {
 		m.Load = &edriv1.WorkLoad{Steps: uint32(l.Steps), Assigned: l.Assigned, Slots: uint32(l.Slots)}
@@ -67,7 +67,7 @@ func EncodeReply(r workflows.Reply) ([]byte, error) {
 }
 
 // EncodeAdvance encodes one commit of a run's progress, with a step's effects, as an edri.v1.Advancing.
-func EncodeAdvance(a *workflows.Advance) ([]byte, error) {
+func EncodeAdvance(a *run.Advance) ([]byte, error) {
 	m, err := advanceMessage(a)
 	if err != nil {
 		return nil, err

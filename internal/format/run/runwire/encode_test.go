@@ -1,4 +1,4 @@
-package wire
+package runwire
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Frames are small enough for the worker to read, also with the many entries of one run.
@@ -17,17 +17,17 @@ import (
 func TestFramesToAWorkerAreBounded(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	entries := func(from, n, size int) (list []workflows.Entry) {
+	entries := func(from, n, size int) (list []run.Entry) {
 		for i := range n {
-			list = append(list, workflows.Entry{Number: uint64(from + i), Kind: "k", Data: make([]byte, size)})
+			list = append(list, run.Entry{Number: uint64(from + i), Kind: "k", Data: make([]byte, size)})
 		}
 		return list
 	}
-	messages := []workflows.Message{
-		{Assign: &workflows.Assign{Run: workflows.Run{ID: "empty", Number: 1}}},
-		{Assign: &workflows.Assign{Run: workflows.Run{ID: "a", Number: 2}, Entries: entries(1, 17, 900<<10)}},
-		{Entries: &workflows.Entries{Number: 2, Entries: entries(18, 2000, 4<<10)}},
-		{Drain: &workflows.Drain{Number: 2}},
+	messages := []run.Message{
+		{Assign: &run.Assign{Run: run.Run{ID: "empty", Number: 1}}},
+		{Assign: &run.Assign{Run: run.Run{ID: "a", Number: 2}, Entries: entries(1, 17, 900<<10)}},
+		{Entries: &run.Entries{Number: 2, Entries: entries(18, 2000, 4<<10)}},
+		{Drain: &run.Drain{Number: 2}},
 	}
 	var frames [][]byte
 	send := func(frame []byte) error {

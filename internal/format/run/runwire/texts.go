@@ -1,15 +1,15 @@
-package wire
+package runwire
 
 import (
 	"encoding/json"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // ErrorText encodes an error as JSON, the form in which runs store it. It returns "" if e is nil.
-func ErrorText(e *workflows.Error) (string, error) {
+func ErrorText(e *run.Error) (string, error) {
 	if e == nil {
 		return "", nil
 	}
@@ -18,11 +18,11 @@ func ErrorText(e *workflows.Error) (string, error) {
 }
 
 // ParseError is the inverse of ErrorText.
-func ParseError(text string) (*workflows.Error, error) {
+func ParseError(text string) (*run.Error, error) {
 	if text == "" {
 		return nil, nil
 	}
-	e := new(workflows.Error)
+	e := new(run.Error)
 	if err := json.Unmarshal([]byte(text), e); err != nil {
 		return nil, event.Errorf(event.CodeUnavailable, "decode the error of a run: %v", err)
 	}
@@ -30,10 +30,10 @@ func ParseError(text string) (*workflows.Error, error) {
 }
 
 // StatusMessage converts a status to its protobuf value.
-func StatusMessage(s workflows.Status) edriv1.RunStatus { return statuses[s] }
+func StatusMessage(s run.Status) edriv1.RunStatus { return statuses[s] }
 
 // StatusOf is the inverse of StatusMessage.
-func StatusOf(m edriv1.RunStatus) workflows.Status {
+func StatusOf(m edriv1.RunStatus) run.Status {
 	for status, number := range statuses {
 		if number == m {
 			return status
@@ -42,9 +42,9 @@ func StatusOf(m edriv1.RunStatus) workflows.Status {
 	return ""
 }
 
-var statuses = map[workflows.Status]edriv1.RunStatus{
-	workflows.Running: edriv1.RunStatus_RUNNING, workflows.Completed: edriv1.RunStatus_COMPLETED,
-	workflows.Failed: edriv1.RunStatus_FAILED, workflows.Canceled: edriv1.RunStatus_CANCELED,
-	workflows.Terminated: edriv1.RunStatus_TERMINATED, workflows.TimedOut: edriv1.RunStatus_TIMED_OUT,
-	workflows.Continued: edriv1.RunStatus_CONTINUED,
+var statuses = map[run.Status]edriv1.RunStatus{
+	run.Running: edriv1.RunStatus_RUNNING, run.Completed: edriv1.RunStatus_COMPLETED,
+	run.Failed: edriv1.RunStatus_FAILED, run.Canceled: edriv1.RunStatus_CANCELED,
+	run.Terminated: edriv1.RunStatus_TERMINATED, run.TimedOut: edriv1.RunStatus_TIMED_OUT,
+	run.Continued: edriv1.RunStatus_CONTINUED,
 }

@@ -1,4 +1,4 @@
-// Package wire encodes and decodes the messages between a worker of workflows and
+// Package runwire encodes and decodes the messages between a worker of workflows and
 // the leader.
 //
 //	worker   Hello, AppendReply ──▶ edri.v1.WorkRequest  ──▶ WorkerOf, Advance   leader
@@ -6,4 +6,4 @@
 //
 // Package client and the node use it over HTTP. The cluster of package workflowstest uses it directly. So a test
 // gets the same encoding and the same errors as a program that talks to a real node.
-package wire
+package runwire
