@@ -29,20 +29,11 @@ import (
 const CheckEnv = checking.Env
 
 const (
-	// startWithin is how long a program under `edri workflow check` has to start its first Runner. Then the
-	// process exits.
-	startWithin = time.Minute
 	// nextWithin is how long the program has to start another Runner, if some histories have no result yet.
 	nextWithin = 5 * time.Second
 	// returnWithin is how long the program has to exit by itself, once all histories have a result.
 	returnWithin = 300 * time.Millisecond
 )
-
-func init() {
-	if checking.On() {
-		checking.Expect(startWithin)
-	}
-}
 
 // checkInstead replays the histories in a folder, and schedules the exit of the process. It writes each result to
 // the file CheckResults. Its error only counts the failures, because `edri workflow check` prints the details.

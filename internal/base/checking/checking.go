@@ -35,8 +35,14 @@ type program struct {
 
 var this = program{stop: stop}
 
-// Expect ends the program unless a replay is under way, or begins within the time.
-func Expect(within time.Duration) { this.expect(within) }
+// startWithin is how long a program under `edri workflow check` has to start its first runner. Then the process exits.
+const startWithin = time.Minute
+
+func init() {
+	if On() {
+		this.expect(startWithin)
+	}
+}
 
 // Check tells a runner to replay the histories in a folder instead of working.
 type Check struct {
