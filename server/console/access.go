@@ -17,18 +17,19 @@ import (
 	"github.com/edri-io/edri/server/explain"
 )
 
-func init() {
-	addPage(page{Path: "access", Template: "access", Section: "access", Load: loadAccess})
+// addAccess adds the section's pages and actions to a catalog.
+func addAccess(catalog *Catalog) {
+	catalog.AddPage(page{Path: "access", Template: "access", Section: "access", Load: loadAccess})
 	controls := func(url.Values) []core.Right { return rights(core.Control, core.Cluster, core.PartAccess) }
 	binding := func(verb string) func(url.Values) string {
 		return func(a url.Values) string {
 			return shell.Edri("roles "+verb, cmp.Or(a.Get("principal"), "PRINCIPAL"), cmp.Or(a.Get("role"), "ROLE")).String()
 		}
 	}
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "role.bind", Label: "Give a role", Needs: controls, Command: binding("bind"), Ask: askBind, Do: bindRole,
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "role.unbind", Label: "Take away", Destructive: true, Needs: controls, Command: binding("unbind"),
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			d := dialog{Title: "Take the role " + a.Get("role") + " from " + a.Get("principal"), Text: "Calls that need the role fail at once.", Harmful: true}
@@ -44,7 +45,7 @@ func init() {
 			return outcome{Text: a.Get("principal") + " no longer has the role " + a.Get("role") + "."}, v.client.UnbindRole(v.ctx, a.Get("principal"), a.Get("role"))
 		},
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "token.create", Label: "Create a token", Needs: controls, Do: createToken,
 		Ask: func(*visit, url.Values) (dialog, error) {
 			return dialog{Title: "Create a token", Text: "Its caller is the principal token/NAME. Tokens with the same name have the same roles.", Fields: []field{
@@ -56,7 +57,7 @@ func init() {
 			return shell.Edri("tokens create", cmp.Or(a.Get("name"), "NAME")).Flag("expires-in", a.Get("expires-in")).String()
 		},
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "token.delete", Label: "Delete", Destructive: true, Needs: controls, Do: deleteToken,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Delete token " + a.Get("id"), Text: "Programs that use it are refused at once. You cannot undo this.", Harmful: true, Retype: a.Get("name")}, nil

@@ -2,12 +2,10 @@ package console
 
 import (
 	"cmp"
-	"html/template"
 	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
@@ -219,36 +217,6 @@ func (c *concern) Incident() string {
 		return "failing-runs"
 	}
 	return "unhealthy-node"
-}
-
-// Link returns the address of the concern's object, or "" if the user may not see it.
-func (c *concern) Link(v *visit) string {
-	switch {
-	case c.Kind == "node" || !v.MaySome(core.Read, core.Object(c.Kind+"s")):
-		return ""
-	case c.Kind == "workflow" && (c.affected > 0 || slices.ContainsFunc(c.Alarms, isFailure)):
-		return link("failures", "type", c.Name)
-	case c.Kind == "workflow":
-		return link("runs", "type", c.Name, "status", string(workflows.Running))
-	case c.Name == "":
-		return link(c.Kind + "s")
-	case v.May(core.Read, core.Object(c.Kind+"s"), c.Name):
-		return link(c.Kind, "name", c.Name)
-	}
-	return ""
-}
-
-// Button returns the button that retries a workflow's runs, if they all fail alike.
-func (c *concern) Button(v *visit) template.HTML {
-	if c.Kind != "workflow" {
-		return ""
-	}
-	f := v.health().Failures
-	if g, found := onlyGroup(f, c.Name); found {
-		row := newFailureRow(g)
-		return v.ButtonWith("Retry all", row.Retry, row.Args)
-	}
-	return ""
 }
 
 // tone returns the worst tone of the concerns of one kind, or of all concerns if kind is empty. Without any, it is empty.

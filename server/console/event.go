@@ -17,10 +17,10 @@ import (
 // maxCommandData is the most data, in bytes, that a page puts into a command line.
 const maxCommandData = 8 << 10
 
-func init() {
-	addPage(page{Path: "event", Template: "event", Section: "events", Load: loadEvent})
-	addDownload("event", func(v *visit, w http.ResponseWriter) error {
-		e, err := v.event()
+func addEventPage(catalog *Catalog) {
+	catalog.AddPage(page{Path: "event", Template: "event", Section: "events", Load: loadEvent})
+	catalog.AddDownload("event", func(v *visit, w http.ResponseWriter) error {
+		e, err := requestedEvent(v)
 		if err != nil {
 			return err
 		}
@@ -42,8 +42,8 @@ type eventPage struct {
 	JSON, Command, Curl string
 }
 
-// event returns the event that the address names.
-func (v *visit) event() (event.Recorded, error) {
+// requestedEvent returns the event that the address names.
+func requestedEvent(v *visit) (event.Recorded, error) {
 	position, err := parsePosition(v.query.Get("position"))
 	if err != nil {
 		return event.Recorded{}, err
@@ -56,12 +56,12 @@ func (v *visit) event() (event.Recorded, error) {
 }
 
 func loadEvent(v *visit) (any, error) {
-	e, err := v.event()
+	e, err := requestedEvent(v)
 	if err != nil {
 		return nil, err
 	}
 	v.Title = e.Type
-	p := eventPage{Recorded: e, Attributes: attributesOf(&e), Story: v.story(e.Position)}
+	p := eventPage{Recorded: e, Attributes: attributesOf(&e), Story: loadStory(v, e.Position)}
 	if len(e.Data) <= maxCommandData {
 		p.JSON = string(e.AppendJSON(nil))
 		if event.CheckUnreserved(e.Stream, e.Type) == nil {

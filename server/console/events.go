@@ -5,10 +5,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"math"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,20 +15,21 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/shell"
-	"github.com/edri-io/edri/internal/format/runoutput"
 )
 
 // consoleSource is the default source of the events that a person appends.
 const consoleSource = "/edri/console"
 
-func init() {
-	addPage(page{Path: "events", Template: "events", Section: "events", Load: loadEvents})
-	addDownload("events", downloadEvents)
-	addAction(action{
+// addEvents adds the section's pages and actions to a catalog.
+func addEvents(catalog *Catalog, kept *searches) {
+	catalog.AddPage(page{Path: "events", Template: "events", Section: "events", Load: func(v *visit) (any, error) { return loadEvents(v, kept) }})
+	catalog.AddDownload("events", downloadEvents)
+	catalog.AddAction(action{
 		Name: "events.append", Label: "Append", Main: true,
 		Needs: func(url.Values) []core.Right { return rights(core.Append, core.Streams, "") },
 		Ask:   askAppend, Command: appendCommand, Do: doAppend,
 	})
+	addEventPage(catalog)
 }
 
 // eventFilter is a field of the search. Its name is also a parameter of GET /v1/events, and a flag of
@@ -60,7 +59,7 @@ const hideOwn = "hide_own"
 
 // selection is the search of the page, in the API's parameters. Unless the reader chooses, it hides
 // edri's own events and the output of runs. But a search by a name finds all events with that name.
-func (v *visit) selection() url.Values {
+func selection(v *visit) url.Values {
 	s := url.Values{}
 	named := false
 	for _, f := range eventFilters {
@@ -73,24 +72,9 @@ func (v *visit) selection() url.Values {
 	}
 	if own := v.query.Get("own"); own == "hide" || own == "" && !named {
 		s.Set(hideOwn, "true")
-		setPairs(s, []any{"where", v.withoutOutput(s.Get("where"))})
+		setPairs(s, []any{"where", withoutOutput(v, s.Get("where"))})
 	}
 	return s
-}
-
-// notOutput is the condition that leaves out the output of runs. For the API, that output is not edri's own.
-const notOutput = `not (source = "` + runoutput.Source + `" and stream prefix "` + runoutput.StreamPrefix + `")`
-
-// withoutOutput adds notOutput to a condition, if the cluster has any output.
-func (v *visit) withoutOutput(where string) string {
-	streams, _, _ := v.client.StreamPage(v.ctx, runoutput.StreamPrefix, "", 1) // the user may lack the right, and then sees no output
-	switch {
-	case len(streams) == 0:
-		return where
-	case strings.TrimSpace(where) == "":
-		return notOutput
-	}
-	return "(" + where + ") and " + notOutput
 }
 
 func queryOf(s url.Values) (q client.Query, err error) {
@@ -103,23 +87,6 @@ func queryOf(s url.Values) (q client.Query, err error) {
 		q.Until, err = commitTime(s.Get("until"))
 	}
 	return q, cmp.Or(err, event.CheckUpperBound(s.Get("until")))
-}
-
-// commitTime reads a time or an age, and moves it into the range of commit times.
-func commitTime(text string) (time.Time, error) {
-	if text == "" {
-		return time.Time{}, nil
-	}
-	t, err := event.ParsePast(text, time.Now())
-	return time.Unix(0, int64(min(max(t.Sub(time.Unix(0, 0)), 1), math.MaxInt64))), err
-}
-
-func parsePosition(text string) (event.Position, error) {
-	n, err := strconv.ParseUint(strings.ReplaceAll(text, ",", ""), 10, 64)
-	if err != nil || n == 0 {
-		return 0, event.Errorf(event.CodeInvalid, "%q is not a position: 1, 2, 3 and so on", short(40, text))
-	}
-	return event.Position(n), nil
 }
 
 type eventsPage struct {
@@ -141,14 +108,14 @@ type eventsPage struct {
 	Command, Curl, Download string
 }
 
-func loadEvents(v *visit) (any, error) {
-	s := v.selection()
+func loadEvents(v *visit, kept *searches) (any, error) {
+	s := selection(v)
 	p := eventsPage{Cursor: "to"}
 	if v.OldestFirst() {
 		p.Cursor = "from"
 	}
 	p.describe(v.query, s)
-	p.Err = p.search(v, s)
+	p.Err = p.search(v, kept, s)
 	switch event.CodeOf(p.Err) {
 	case event.CodeUnavailable, event.CodeNotLeader:
 		return nil, p.Err
@@ -157,7 +124,7 @@ func loadEvents(v *visit) (any, error) {
 }
 
 // search counts the selection's events, and finds the page's rows.
-func (p *eventsPage) search(v *visit, s url.Values) error {
+func (p *eventsPage) search(v *visit, kept *searches, s url.Values) error {
 	q, err := queryOf(s)
 	if err != nil {
 		return err
@@ -181,7 +148,7 @@ func (p *eventsPage) search(v *visit, s url.Values) error {
 	// The hits of these conditions may be far apart, so only a search finds a page of them.
 	lists := where != "" || q.Actor != "" || q.EventID != ""
 	name := fmt.Sprintf("%s %t %q", s.Encode(), q.Reverse, v.query.Get("again"))
-	p.Count, err = v.runSearch(fmt.Sprintf("count %s %t %s", name, counts.ownTime, groupBy), &search{query: q, tally: counts, lists: lists}, rounds)
+	p.Count, err = kept.run(v, fmt.Sprintf("count %s %t %s", name, counts.ownTime, groupBy), searchSpec{Query: q, Tally: counts, Lists: lists}, rounds)
 	if err != nil {
 		return err
 	}
@@ -192,21 +159,21 @@ func (p *eventsPage) search(v *visit, s url.Values) error {
 	p.GoOn = v.With("rounds", p.Count.Rounds+1)
 	switch cursor := v.query.Get(p.Cursor); {
 	case !lists:
-		p.foundEvents, err = v.readPage(q, cursor)
+		p.foundEvents, err = readPage(v, q, cursor)
 	case cursor == "":
 		p.foundEvents = p.Count.foundEvents
 	default:
-		err = p.searchLaterPage(v, name, q, cursor)
+		err = p.searchLaterPage(v, kept, name, q, cursor)
 	}
 	v.Unfinished = err == nil && (p.Count.Running || p.Later != nil && p.Later.Running)
 	return err
 }
 
-func (p *eventsPage) searchLaterPage(v *visit, name string, q client.Query, cursor string) (err error) {
+func (p *eventsPage) searchLaterPage(v *visit, kept *searches, name string, q client.Query, cursor string) (err error) {
 	if *nearEnd(&q), err = parsePosition(cursor); err != nil {
 		return err
 	}
-	later, err := v.runSearch("page "+name+cursor, &search{query: q, lists: true}, p.Count.Rounds)
+	later, err := kept.run(v, "page "+name+cursor, searchSpec{Query: q, Lists: true}, p.Count.Rounds)
 	p.foundEvents = later.foundEvents
 	if !later.Done {
 		p.Later = &later
@@ -216,7 +183,7 @@ func (p *eventsPage) searchLaterPage(v *visit, name string, q client.Query, curs
 }
 
 // readPage reads the page of a query that begins at a position; empty: the first page.
-func (v *visit) readPage(q client.Query, cursor string) (_ foundEvents, err error) {
+func readPage(v *visit, q client.Query, cursor string) (_ foundEvents, err error) {
 	span := event.Position(firstSpan)
 	if cursor != "" {
 		*nearEnd(&q), err = parsePosition(cursor)
@@ -226,7 +193,7 @@ func (v *visit) readPage(q client.Query, cursor string) (_ foundEvents, err erro
 	if err != nil {
 		return foundEvents{}, err
 	}
-	return v.searchEvents(q, pageSize, span)
+	return searchEvents(v, q, pageSize, span)
 }
 
 // describe fills the form, and writes the selection as commands and as a download.
@@ -258,7 +225,7 @@ func (p *eventsPage) describe(query, s url.Values) {
 
 // downloadEvents writes all events of the search, oldest first, as 'edri events import' reads them.
 func downloadEvents(v *visit, w http.ResponseWriter) error {
-	q, err := queryOf(v.selection())
+	q, err := queryOf(selection(v))
 	if err != nil {
 		return err
 	}

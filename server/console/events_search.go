@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/runoutput"
 )
 
 // A page that no index helps searches only so many positions. The first page is read again and again,
@@ -35,7 +36,7 @@ type foundEvents struct {
 }
 
 // readRows returns the first n events of a query, and the position of the next one; 0: none follows.
-func (v *visit) readRows(q client.Query, n int) (rows []eventRow, next event.Position, err error) {
+func readRows(v *visit, q client.Query, n int) (rows []eventRow, next event.Position, err error) {
 	q.Limit = uint64(n) + 1
 	for e, err := range v.readEvents(q) {
 		if err != nil {
@@ -67,12 +68,12 @@ func nearEnd(q *client.Query) *event.Position {
 }
 
 // searchEvents is readRows, but looks at no more than span positions if no index helps.
-func (v *visit) searchEvents(q client.Query, n int, span event.Position) (found foundEvents, err error) {
-	beyond, last, err := v.limitToSpan(&q, span)
+func searchEvents(v *visit, q client.Query, n int, span event.Position) (found foundEvents, err error) {
+	beyond, last, err := limitToSpan(v, &q, span)
 	if err != nil {
 		return found, err
 	}
-	found.Rows, found.Next, err = v.readRows(q, n)
+	found.Rows, found.Next, err = readRows(v, q, n)
 	if found.Next == 0 && err == nil {
 		found.Next, found.StoppedAt = beyond, last
 	}
@@ -81,11 +82,11 @@ func (v *visit) searchEvents(q client.Query, n int, span event.Position) (found 
 
 // limitToSpan ends a query after span positions if no index helps. It returns the first position that is
 // left out and the last that is not, or zeros if it leaves out nothing.
-func (v *visit) limitToSpan(q *client.Query, span event.Position) (beyond, last event.Position, err error) {
+func limitToSpan(v *visit, q *client.Query, span event.Position) (beyond, last event.Position, err error) {
 	if !lacksIndex(*q) {
 		return 0, 0, nil
 	}
-	beyond, err = v.beyondSpan(indexedPart(*q), span)
+	beyond, err = beyondSpan(v, indexedPart(*q), span)
 	if beyond == 0 {
 		return 0, 0, err
 	}
@@ -98,16 +99,16 @@ func (v *visit) limitToSpan(q *client.Query, span event.Position) (beyond, last 
 }
 
 // latestEvents returns the user's newest events. It returns edri's own if they fill the searched span.
-func (v *visit) latestEvents(n int) ([]eventRow, error) {
-	found, err := v.searchEvents(client.Query{Reverse: true, HideOwn: true, Where: v.withoutOutput("")}, n, firstSpan)
+func latestEvents(v *visit, n int) ([]eventRow, error) {
+	found, err := searchEvents(v, client.Query{Reverse: true, HideOwn: true, Where: withoutOutput(v, "")}, n, firstSpan)
 	if len(found.Rows) == 0 && found.StoppedAt != 0 {
-		found, err = v.searchEvents(client.Query{Reverse: true}, n, firstSpan)
+		found, err = searchEvents(v, client.Query{Reverse: true}, n, firstSpan)
 	}
 	return found.Rows, err
 }
 
 // beyondSpan returns the position that is span away from a query's first event, or 0 if no event is that far away.
-func (v *visit) beyondSpan(q client.Query, span event.Position) (event.Position, error) {
+func beyondSpan(v *visit, q client.Query, span event.Position) (event.Position, error) {
 	first, found, err := v.oneEvent(q)
 	if !found || q.Reverse && first.Position <= span {
 		return 0, err
@@ -121,4 +122,19 @@ func (v *visit) beyondSpan(q client.Query, span event.Position) (event.Position,
 		return 0, nil
 	}
 	return beyond, nil
+}
+
+// notOutput is the condition that leaves out the output of runs. For the API, that output is not edri's own.
+const notOutput = `not (source = "` + runoutput.Source + `" and stream prefix "` + runoutput.StreamPrefix + `")`
+
+// withoutOutput adds notOutput to a condition, if the cluster has any output.
+func withoutOutput(v *visit, where string) string {
+	streams, _, _ := v.client.StreamPage(v.ctx, runoutput.StreamPrefix, "", 1) // the user may lack the right, and then sees no output
+	switch {
+	case len(streams) == 0:
+		return where
+	case strings.TrimSpace(where) == "":
+		return notOutput
+	}
+	return "(" + where + ") and " + notOutput
 }

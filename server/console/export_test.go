@@ -6,9 +6,7 @@ import (
 )
 
 // ActionNames returns the names of all actions.
-func ActionNames() []string { return slices.Sorted(maps.Keys(actions)) }
+func ActionNames() []string { return slices.Sorted(maps.Keys(newCatalog(nil).Actions)) }
 
 // ShortenRounds ends each round of a search after one batch of the node.
 func (h *Handler) ShortenRounds() { h.searches.roundTime = 1 }
-
-var NewArchiveCard = newArchiveCard

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"context"
+	"html/template"
 	"slices"
 	"time"
 
@@ -17,8 +18,8 @@ const (
 	endedRepairsAge   = 24 * time.Hour
 )
 
-func init() {
-	addPage(page{Path: "failures", Template: "runs_failures", Section: "runs", Load: loadFailures})
+func addFailuresPage(catalog *Catalog) {
+	catalog.AddPage(page{Path: "failures", Template: "runs_failures", Section: "runs", Load: loadFailures})
 }
 
 var failureTitles = map[workflows.FailureState]string{
@@ -134,6 +135,15 @@ func (k *failureKind) arrange(within timeRange, order string) {
 		k.Outside -= g.Runs
 	}
 	listing[failureRow]{columns: []column[failureRow]{byTime("last", last)}}.sort(k.Groups, order)
+}
+
+// retryAllButton returns the button that retries a workflow's runs, if they all fail alike.
+func retryAllButton(v *visit, workflow string) template.HTML {
+	if g, found := onlyGroup(v.health().Failures, workflow); found {
+		row := newFailureRow(g)
+		return v.ButtonWith("Retry all", row.Retry, row.Args)
+	}
+	return ""
 }
 
 func newFailureRow(g client.FailureGroup) failureRow {

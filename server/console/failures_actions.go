@@ -17,8 +17,8 @@ const (
 	bulkPatience = 3 * time.Second
 )
 
-func init() {
-	addAction(action{
+func addRepairActions(catalog *Catalog) {
+	catalog.AddAction(action{
 		Name: "repair.stop", Label: "Stop", Needs: needsOnRuns(core.Control),
 		Command: func(a url.Values) string {
 			return shell.Edri("workflow stop-repair", a.Get("type"), a.Get("number")).String()

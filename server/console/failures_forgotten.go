@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/internal/base/shell"
 )
 
-func init() {
-	addAction(action{
+func addForgottenActions(catalog *Catalog) {
+	catalog.AddAction(action{
 		Name: "forgotten.dismiss", Label: "Dismiss", Needs: needsOnRuns(core.Control),
 		Command: func(a url.Values) string {
 			return shell.Edri("workflow dismiss-forgotten", a.Get("type"), a.Get("runs")).String()

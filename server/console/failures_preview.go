@@ -36,16 +36,16 @@ func (ch runChange) askBulk(v *visit, a url.Values) (d dialog, _ error) {
 	}
 	if b.Dismiss {
 		d.Text = ch.text + " " + d.Text
-		err = d.warnOfUnfinished(v, p.Unfinished, explain.DismissalLeavesWork)
+		err = warnOfUnfinished(&d, v, p.Unfinished, explain.DismissalLeavesWork)
 	} else {
-		err = d.showRetries(v, b, p)
+		err = showRetries(&d, v, b, p)
 	}
 	d.Fields = append(d.Fields, noteField, field{Name: "cutoff", Value: p.Cutoff.String(), Hidden: true})
 	return d, err
 }
 
 // showRetries says what the retries would do, and asks about each kind of risk.
-func (d *dialog) showRetries(v *visit, b workflows.BulkRepair, p workflows.BulkPreview) (err error) {
+func showRetries(d *dialog, v *visit, b workflows.BulkRepair, p workflows.BulkPreview) (err error) {
 	body := repairPreview{Facts: explain.BulkFacts(b, p), Steps: p.Steps}
 	if p.Skipped > 0 {
 		body.Conclusion = plural(p.Skipped, "run has", "runs have") + " a risk. A run is skipped unless you accept all of its risks."
@@ -53,20 +53,20 @@ func (d *dialog) showRetries(v *visit, b workflows.BulkRepair, p workflows.BulkP
 	var shown workflows.Risks
 	for _, risk := range p.Risks {
 		shown |= risk.Example.Kind
-		d.askRisk(risk.Example.Kind, sentence(risk.Example.Kind.String())+", in "+plural(risk.Runs, "run")+". For example, "+risk.Example.Why+".")
+		askRisk(d, risk.Example.Kind, sentence(risk.Example.Kind.String())+", in "+plural(risk.Runs, "run")+". For example, "+risk.Example.Why+".")
 	}
 	if p.Checked < p.Runs { // The unchecked runs may be those that an earlier repair has skipped.
-		d.offerSkipped(v, b, shown)
+		offerSkipped(d, v, b, shown)
 	}
 	d.Body, err = v.fragment("repair-preview", body)
 	for _, pause := range p.Pauses {
-		d.offerAnswers(v, pause.Example)
+		offerAnswers(d, v, pause.Example)
 	}
 	return err
 }
 
 // warnOfUnfinished names the work that a change would leave undone.
-func (d *dialog) warnOfUnfinished(v *visit, list []workflows.Unfinished, conclusion string) (err error) {
+func warnOfUnfinished(d *dialog, v *visit, list []workflows.Unfinished, conclusion string) (err error) {
 	if len(list) == 0 {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (ch runChange) warnOfWorkLeft(v *visit, runs []client.Run, d *dialog) error
 		conclusion = "A termination leaves this work undone. To let the code finish it, cancel instead."
 	}
 	runs = slices.DeleteFunc(runs, func(r client.Run) bool { return (r.Status == workflows.Running) != terminates })
-	return d.warnOfUnfinished(v, explain.CountUnfinished(runs), conclusion)
+	return warnOfUnfinished(d, v, explain.CountUnfinished(runs), conclusion)
 }
 
 // previewUnfinished is warnOfWorkLeft for runs that are not read yet.
@@ -102,12 +102,12 @@ func (ch runChange) previewUnfinished(v *visit, ids []client.RunID, d *dialog) e
 
 // offerSkipped asks about the risks that the last retry of the same group has accepted, or has skipped runs for. It
 // stands in for the preview of runs that were not checked. It leaves out the kinds that the dialog has already.
-func (d *dialog) offerSkipped(v *visit, b workflows.BulkRepair, shown workflows.Risks) {
+func offerSkipped(d *dialog, v *visit, b workflows.BulkRepair, shown workflows.Risks) {
 	f, _ := v.client.Failures(v.ctx, b.Workflow) // without them, the risky runs are skipped
 	for _, p := range f.Repairs {
 		if p.Group == b.Group && !p.Dismiss {
 			for kind := range ((p.Accept | p.Skipped.Risks()) &^ shown).Kinds() {
-				d.askRisk(kind, sentence(explain.RiskMeaning[kind])+".")
+				askRisk(d, kind, sentence(explain.RiskMeaning[kind])+".")
 			}
 			return
 		}

@@ -9,7 +9,10 @@ import (
 
 const maxSearchedBuckets = 20
 
-func init() { addPage(page{Path: "find", Template: "find", Section: "find", Load: loadFind}) }
+// addFind adds the section's pages and actions to a catalog.
+func addFind(catalog *Catalog) {
+	catalog.AddPage(page{Path: "find", Template: "find", Section: "find", Load: loadFind})
+}
 
 // match is a thing that has the searched name.
 type match struct {
@@ -25,17 +28,17 @@ func loadFind(v *visit) (any, error) {
 		return nil, redirect(Base)
 	}
 	v.Title, v.Still = "Find "+short(40, text), true
-	found, err := v.find(text)
+	found, err := findWhole(v, text)
 	if err != nil {
 		return nil, err
 	}
-	byAttribute, unfinished := v.findByAttribute(text, found)
+	byAttribute, unfinished := findByAttribute(v, text, found)
 	found = append(found, byAttribute...)
 	isNumber := errorOf(parsePosition(text)) == nil
 	if len(found) == 1 && !isNumber {
 		return nil, redirect(found[0].Link)
 	}
-	p := v.findParts(text, found)
+	p := findParts(v, text, found)
 	p.Unfinished = append(unfinished, p.Unfinished...)
 	var meant []match
 	for _, m := range p.Matches {
@@ -50,8 +53,8 @@ func loadFind(v *visit) (any, error) {
 	return p, nil
 }
 
-// find looks a name up as each kind of thing. It fails only if the cluster cannot answer.
-func (v *visit) find(text string) (found []match, failure error) {
+// findWhole looks a name up as each kind of thing. It fails only if the cluster cannot answer.
+func findWhole(v *visit, text string) (found []match, failure error) {
 	try := func(kind, name, link string, lookUp func() error) {
 		if failure != nil {
 			return
@@ -89,7 +92,7 @@ func (v *visit) find(text string) (found []match, failure error) {
 		{"subject", "subject", client.Query{Subject: text, HideOwn: true}},
 		{"correlation", "correlation", client.Query{Correlation: text, HideOwn: true}},
 	} {
-		try(by.kind, text, link("events", by.filter, text), func() error { return v.hasEvents(by.query) })
+		try(by.kind, text, link("events", by.filter, text), func() error { return hasEvents(v, by.query) })
 	}
 	if bucket, name, both := strings.Cut(text, " / "); both { // as in the heading of a key's page
 		key(bucket, name)
@@ -105,13 +108,11 @@ func (v *visit) find(text string) (found []match, failure error) {
 }
 
 // hasEvents returns not_found unless an event matches a query.
-func (v *visit) hasEvents(q client.Query) error {
+func hasEvents(v *visit, q client.Query) error {
 	q.Reverse = true
-	found, err := v.searchEvents(q, 1, eventsSearched)
+	found, err := searchEvents(v, q, 1, eventsSearched)
 	if err == nil && len(found.Rows) == 0 {
 		return event.Errorf(event.CodeNotFound, "no event matches")
 	}
 	return err
 }
-
-func errorOf[T any](_ T, err error) error { return err }

@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -17,7 +16,7 @@ const attributesTimeout = 2 * time.Second
 
 // findByAttribute returns the runs that have an attribute with the value, apart from those that are found already.
 // unfinished has the lists that may have more such runs.
-func (v *visit) findByAttribute(text string, found []match) (runs, unfinished []match) {
+func findByAttribute(v *visit, text string, found []match) (runs, unfinished []match) {
 	if !v.MaySome(core.Read, core.Workflows) {
 		return nil, nil
 	}
@@ -53,14 +52,6 @@ func attributeFilters(definitions []workflows.Definition, text string) (filters 
 	}
 	slices.Sort(filters)
 	return slices.Compact(filters)
-}
-
-func attributeFilter(name string, value any) string {
-	if text, isText := value.(string); isText {
-		return name + " = " + explain.FilterText(text)
-	}
-	literal, _ := json.Marshal(value) // it was JSON
-	return name + " = " + string(literal)
 }
 
 func aboutRun(r client.Run) string { return r.Type + ", " + newRunRow(r).State.Text }

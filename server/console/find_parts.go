@@ -62,7 +62,7 @@ func partKinds(text string) []partKind {
 }
 
 // findParts adds the things whose names contain a text to those that are found already.
-func (v *visit) findParts(text string, found []match) findPage {
+func findParts(v *visit, text string, found []match) findPage {
 	ctx, cancel := context.WithTimeout(v.ctx, partsTimeout)
 	defer cancel()
 	hurried := *v
@@ -127,7 +127,7 @@ func firstNames[T any](s *partSearch, seq iter.Seq2[T, error], n int) ([]T, erro
 }
 
 func (s *partSearch) events() error {
-	page, err := s.searchEvents(client.Query{EventID: s.text, Reverse: true}, matchesOfKind, eventsSearched)
+	page, err := searchEvents(s.visit, client.Query{EventID: s.text, Reverse: true}, matchesOfKind, eventsSearched)
 	s.cut = page.Next != 0
 	for _, e := range page.Rows {
 		s.offer(match{Name: s.text, Link: link("event", "position", e.Position), About: e.Type + " in " + e.Stream, whole: true})

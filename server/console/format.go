@@ -9,26 +9,11 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
-	"github.com/edri-io/edri/internal/base/gist"
-	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/server/explain"
 )
-
-// functions are what templates may call. A page's file may add its own in init.
-var functions = template.FuncMap{
-	"link": link, "rowID": rowID, "words": strings.Fields,
-	"number": number, "bytes": byteSize, "duration": duration, "plural": plural, "short": shortText,
-	"ago": ago, "exact": exact,
-	"data": dataTree, "preview": preview, "command": command, "edri": shell.Edri,
-	"problem": newProblem, "errorText": gist.Error, "isPanic": explain.IsPanic,
-	"noMatch": func(thing string) problem {
-		return problem{Title: "No " + thing + " matches", Remedy: "The search compares the beginning of the name.", Picture: "empty"}
-	},
-	"empty": func(title, text, command string) problem {
-		return problem{Title: title, Remedy: text, Command: command, Picture: "empty"}
-	},
-}
 
 // link returns the address of a page. pairs are the names and values of its parameters.
 func link(path string, pairs ...any) string { return address(Base+path, setPairs(url.Values{}, pairs)) }
@@ -175,3 +160,21 @@ func command(line string) template.HTML {
 	return template.HTML(`<div class="command"><code>` + template.HTMLEscapeString(line) +
 		`</code><button type="button" data-copy aria-label="Copy the command">Copy</button></div>`)
 }
+
+// status is a state as a pill shows it. Tone is good, warn, bad, busy or empty.
+type status struct{ Text, Tone string }
+
+// Words returns the text of a state such as timed_out for people.
+func (s status) Words() string { return strings.ReplaceAll(s.Text, "_", " ") }
+
+// sentence writes the first letter of a text in upper case.
+func sentence(text string) string {
+	first, n := utf8.DecodeRuneInString(text)
+	if n == 0 {
+		return ""
+	}
+	return string(unicode.ToUpper(first)) + text[n:]
+}
+
+// Base begins every path of the console.
+const Base = "/console/"

@@ -5,34 +5,17 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/callkey"
 	"github.com/edri-io/edri/internal/base/shell"
 )
-
-// status is a state as a pill shows it. Tone is good, warn, bad, busy or empty.
-type status struct{ Text, Tone string }
-
-// Words returns the text of a state such as timed_out for people.
-func (s status) Words() string { return strings.ReplaceAll(s.Text, "_", " ") }
 
 // needs returns an action's Needs: one right on the object that the argument "name" names.
 func needs(verb core.Verb, object core.Object) func(url.Values) []core.Right {
 	return func(a url.Values) []core.Right { return rights(verb, object, a.Get("name")) }
-}
-
-func init() { functions["sentence"] = sentence }
-
-// sentence writes the first letter of a text in upper case.
-func sentence(text string) string {
-	first, n := utf8.DecodeRuneInString(text)
-	if n == 0 {
-		return ""
-	}
-	return string(unicode.ToUpper(first)) + text[n:]
 }
 
 // noteField is the optional note that a change records.
@@ -78,4 +61,38 @@ func required(a url.Values, name string) (string, error) {
 		return "", event.Errorf(event.CodeInvalid, "%s: must not be empty", name)
 	}
 	return text, nil
+}
+
+// commitOnce commits an operation under the action's key. It has no result if an earlier request has committed it, even
+// through another node or before a restart.
+func (v *visit) commitOnce(op client.Op) (r client.OpResult, repeated bool, _ error) {
+	result, err := v.client.Commit(v.ctx, client.OnceOp(client.Once{Key: v.once, Keep: callkey.Life}), op)
+	if _, used := client.UsedAt(err); used {
+		return r, true, nil
+	}
+	if err != nil {
+		if violations := event.AsError(err).Violations; len(violations) == 1 {
+			return r, false, violations[0].Err // the user knows of one operation only
+		}
+		return r, false, err
+	}
+	return result.Results[1], false, nil
+}
+
+func parsePosition(text string) (event.Position, error) {
+	n, err := strconv.ParseUint(strings.ReplaceAll(text, ",", ""), 10, 64)
+	if err != nil || n == 0 {
+		return 0, event.Errorf(event.CodeInvalid, "%q is not a position: 1, 2, 3 and so on", short(40, text))
+	}
+	return event.Position(n), nil
+}
+
+func errorOf[T any](_ T, err error) error { return err }
+
+// unlessHidden returns nil for the errors of events that are deleted, or that the reader may not see.
+func unlessHidden(err error) error {
+	if code := event.CodeOf(err); code == event.CodeDenied || code == event.CodeCompacted {
+		return nil
+	}
+	return err
 }

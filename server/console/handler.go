@@ -14,9 +14,6 @@ import (
 	"github.com/edri-io/edri/client"
 )
 
-// Base begins every path of the console.
-const Base = "/console/"
-
 // policy lets a page load only the console's own files, and keeps it out of frames.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
@@ -63,8 +60,8 @@ type Handler struct {
 	cfg      Config
 	routes   http.Handler
 	clicks   clicks
-	memos    memos
-	searches searches
+	shared   Shared
+	searches *searches
 
 	// A private console trades its code for its secret, once.
 	code, secret string
@@ -76,7 +73,8 @@ func New(cfg Config) *Handler {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	h := &Handler{cfg: cfg, code: randomText(), secret: randomText(), searches: searches{roundTime: roundTime}}
+	h := &Handler{cfg: cfg, code: randomText(), secret: randomText(), searches: newSearches()}
+	h.shared = Shared{Catalog: newCatalog(h.searches)}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+Base+"static/{version}/{name}", serveStatic)
 	mux.HandleFunc("GET "+Base+"login", h.serveLoginPage)

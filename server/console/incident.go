@@ -12,7 +12,9 @@ import (
 //go:embed incidents
 var incidentPages embed.FS
 
-func init() { addPage(page{Path: "incident", Template: "incident", Load: loadIncident}) }
+func addIncidents(catalog *Catalog) {
+	catalog.AddPage(page{Path: "incident", Template: "incident", Load: loadIncident})
+}
 
 func loadIncident(v *visit) (any, error) {
 	html, err := incidentPages.ReadFile("incidents/" + v.Query("name") + ".html")

@@ -26,14 +26,15 @@ const (
 	maxEditedBytes = 64 << 10
 )
 
-func init() {
-	addPage(page{Path: "keys", Template: "keys", Section: "keys", Load: loadKeys})
-	addPage(page{Path: "key", Template: "key", Section: "keys", Load: loadKey})
+// addKeys adds the section's pages and actions to a catalog.
+func addKeys(catalog *Catalog) {
+	catalog.AddPage(page{Path: "keys", Template: "keys", Section: "keys", Load: loadKeys})
+	catalog.AddPage(page{Path: "key", Template: "key", Section: "keys", Load: loadKey})
 	writes := func(a url.Values) []core.Right {
 		return rights(core.Write, core.Keys, a.Get("bucket")+"/"+a.Get("key"))
 	}
-	addAction(action{Name: "key.put", Label: "Edit", Main: true, Needs: writes, Ask: askPut, Command: putCommand, Do: putKey})
-	addAction(action{
+	catalog.AddAction(action{Name: "key.put", Label: "Edit", Main: true, Needs: writes, Ask: askPut, Command: putCommand, Do: putKey})
+	catalog.AddAction(action{
 		Name: "key.delete", Label: "Delete", Destructive: true, Needs: writes,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Delete " + a.Get("key"), Text: "The key is deleted only if it still has the value that you see.", Harmful: true}, nil
@@ -132,7 +133,7 @@ func loadKey(v *visit) (any, error) {
 	}
 	if v.query.Get("at") != "" {
 		p.Past = loadPastValue(v, p.Bucket, p.Key, list)
-	} else if len(list) == 0 && missing != nil && !v.hadKey(p.Bucket, p.Key) {
+	} else if len(list) == 0 && missing != nil && !hadKey(v, p.Bucket, p.Key) {
 		return nil, missing
 	}
 	p.Cut = cut || len(list) > revisionsShown || len(list) == 0

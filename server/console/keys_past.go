@@ -48,7 +48,7 @@ func loadPastValue(v *visit, bucket, key string, history []client.KeyEntry) *pas
 }
 
 // hadKey reports whether the bucket's stream has a change of a key that the bucket has forgotten.
-func (v *visit) hadKey(bucket, key string) bool {
+func hadKey(v *visit, bucket, key string) bool {
 	_, found, _ := v.oneEvent(client.Query{Stream: event.KeyStreamPrefix + bucket, Subject: key, Reverse: true}) // the stream may be hidden
 	return found
 }

@@ -21,11 +21,12 @@ const (
 	linksDrawn = 12
 )
 
-func init() {
-	addPage(page{Path: "links", Template: "links", Section: "links", Load: loadLinks})
-	addPage(page{Path: "link", Template: "link", Section: "links", Load: loadLink})
+// addLinks adds the section's pages and actions to a catalog.
+func addLinks(catalog *Catalog) {
+	catalog.AddPage(page{Path: "links", Template: "links", Section: "links", Load: loadLinks})
+	catalog.AddPage(page{Path: "link", Template: "link", Section: "links", Load: loadLink})
 	controls := needs(core.Control, core.Links)
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "link.pause", Label: "Pause", Needs: controls,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{
@@ -41,7 +42,7 @@ func init() {
 			return outcome{Text: l.Name + " is paused."}, err
 		},
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "link.resume", Label: "Resume", Main: true, Needs: controls,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Resume " + a.Get("name"), Text: "Do not resume the links of a restored cluster while the original still runs."}, nil
@@ -52,7 +53,7 @@ func init() {
 			return outcome{Text: l.Name + " is resumed."}, err
 		},
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "link.skip", Label: "Skip the event", Destructive: true, Needs: controls,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{

@@ -4,11 +4,15 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
+	"iter"
 	"maps"
+	"math"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/edri-io/edri/event"
 )
 
 // listWindow is how many rows a list reads to count, filter and sort them. A longer list is shown window
@@ -161,3 +165,32 @@ func rowsOf[E, T any](list []E, newRow func(E) T) []T {
 	}
 	return rows
 }
+
+// pageSize is the number of rows in one page of a list.
+const pageSize = 50
+
+// take returns the first n elements of a sequence, and whether more follow.
+func take[T any](seq iter.Seq2[T, error], n int) (list []T, more bool, err error) {
+	for element, err := range seq {
+		if err != nil {
+			return list, false, err
+		}
+		if len(list) == n {
+			return list, true, nil
+		}
+		list = append(list, element)
+	}
+	return list, false, nil
+}
+
+// commitTime reads a time or an age, and moves it into the range of commit times.
+func commitTime(text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	t, err := event.ParsePast(text, time.Now())
+	return time.Unix(0, int64(min(max(t.Sub(time.Unix(0, 0)), 1), math.MaxInt64))), err
+}
+
+// countTime is for how long a dialog or a page counts runs or dead letters.
+const countTime = 2 * time.Second

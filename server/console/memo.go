@@ -25,11 +25,11 @@ type memos struct {
 	kept map[string]memo
 }
 
-// clear forgets all results, so that the next page shows what an action did.
-func (m *memos) clear() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	clear(m.kept)
+// Forget drops all remembered results, so that the next page shows what an action did.
+func (s *Shared) Forget() {
+	s.memos.mu.Lock()
+	defer s.memos.mu.Unlock()
+	clear(s.memos.kept)
 }
 
 // remember returns a recent result of load, which is at most as old as longest. Only users with
@@ -40,7 +40,7 @@ func remember[T any](v *visit, name string, longest time.Duration, load func() (
 
 // rememberBy is remember with another factor.
 func rememberBy[T any](v *visit, name string, factor, longest time.Duration, load func() (T, error)) (T, error) {
-	m, key := &v.handler.memos, fmt.Sprintf("%q %#v", name, v.user.Identity)
+	m, key := &v.shared.memos, fmt.Sprintf("%q %#v", name, v.user.Identity)
 	m.mu.Lock()
 	found := m.kept[key]
 	m.mu.Unlock()

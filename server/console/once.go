@@ -6,10 +6,6 @@ import (
 	"net/url"
 	"sync"
 	"uuid"
-
-	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/callkey"
 )
 
 // keyOf returns the idempotency key of an action, as a UUID. The arguments include the id of the click or the dialog.
@@ -20,22 +16,6 @@ func keyOf(action string, a url.Values) string {
 	id[6] = id[6]&0x0f | 0x80 // version 8, which has no prescribed content
 	id[8] = id[8]&0x3f | 0x80
 	return id.String()
-}
-
-// commitOnce commits an operation under the action's key. It has no result if an earlier request has committed it, even
-// through another node or before a restart.
-func (v *visit) commitOnce(op client.Op) (r client.OpResult, repeated bool, _ error) {
-	result, err := v.client.Commit(v.ctx, client.OnceOp(client.Once{Key: v.once, Keep: callkey.Life}), op)
-	if _, used := client.UsedAt(err); used {
-		return r, true, nil
-	}
-	if err != nil {
-		if violations := event.AsError(err).Violations; len(violations) == 1 {
-			return r, false, violations[0].Err // the user knows of one operation only
-		}
-		return r, false, err
-	}
-	return result.Results[1], false, nil
 }
 
 // maxClicks is how many answers are kept. The oldest is forgotten first.

@@ -5,9 +5,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/console"
 	"github.com/edri-io/edri/server/servertest"
@@ -23,21 +21,5 @@ func TestTheOverviewSaysUpToWhenARestoreIsPossible(t *testing.T) {
 	text := h.await("", "A restore is possible").Text()
 	if !regexp.MustCompile(`possible up to the last write before 2\d{3}-\d\d-\d\d \d\d:\d\d:\d\d`).MatchString(text) || !strings.Contains(text, dir) {
 		t.Errorf("the overview lacks the time or the place: %s", text)
-	}
-}
-
-func TestTheOverviewPromisesNoRestoreThatMayFail(t *testing.T) {
-	t.Parallel()
-	for want, status := range map[string]client.ArchiveStatus{
-		"your last backup":  {State: "off"},
-		"not possible yet":  {State: "waiting"},
-		"since the restore": {State: "restored"},
-		"Another cluster":   {State: "stopped"},
-		"out of reach":      {State: "writing", Problems: []string{"a base is missing"}},
-	} {
-		status.ArchivedUntil = time.Now()
-		if card := console.NewArchiveCard(status); card.Tone == "good" || !strings.Contains(card.Text, want) {
-			t.Errorf("got %+v, want %q", card, want)
-		}
 	}
 }

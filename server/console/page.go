@@ -4,43 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"html/template"
-	"iter"
 	"net/http"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/server/explain"
 )
-
-// pageSize is the number of rows in one page of a list.
-const pageSize = 50
-
-// page is what one path shows.
-type page struct {
-	Path     string // after Base
-	Template string // the file in templates/, without ".html"
-	Section  string // the path of the navigation's entry that the page belongs to
-	// Load returns the template's Data. An error becomes its picture.
-	Load func(*visit) (any, error)
-}
-
-// download writes a file. It sets the content type, and may take any time.
-type download func(v *visit, w http.ResponseWriter) error
-
-// The tables are filled in init, and only read afterwards.
-var (
-	pages     = map[string]page{}
-	downloads = map[string]download{}
-)
-
-func addPage(p page) { pages[p.Path] = p }
-
-// addDownload serves a file at "download/NAME".
-func addDownload(name string, d download) { downloads[name] = d }
-
-// redirect is the error by which Load sends the browser to another address.
-type redirect string
-
-func (r redirect) Error() string { return "see " + string(r) }
 
 // layout is the data of the template around every page.
 type layout struct {
@@ -64,9 +32,9 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		h.serveShell(w, r)
 		return
 	}
-	v, end := h.newVisit(r, readTimeout)
+	v, end := h.begin(r, readTimeout)
 	defer end()
-	p, found := pages[r.PathValue("page")]
+	p, found := h.shared.Catalog.Pages[r.PathValue("page")]
 	main, err := "", v.identify()
 	if event.CodeOf(err) == event.CodeUnauthenticated && (h.cfg.Connect != nil || errors.Is(err, errNotInvited)) {
 		h.writeLoginPage(w, r, http.StatusUnauthorized, h.cfg.Connect != nil && cookieOf(r) != nil)
@@ -76,7 +44,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		err = event.Errorf(event.CodeNotFound, "the console has no page %q", r.URL.Path)
 	}
 	if err == nil {
-		v.Data, err = p.Load(v)
+		v.Data, err = p.Load(v.visit)
 	}
 	if to := redirect(""); errors.As(err, &to) {
 		w.Header().Set("Location", browserAddress(r, string(to)))
@@ -84,11 +52,11 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err == nil {
-		main, err = execute(p.Template+".html", v)
+		main, err = execute(p.Template+".html", v.visit)
 	}
 	l, status := v.layout(p.Section), http.StatusOK
 	if err != nil {
-		trouble := v.problem(err)
+		trouble := diagnose(v.visit, err)
 		l.Title, l.Still, status = trouble.Title, false, trouble.status
 		if status == http.StatusServiceUnavailable {
 			l.Trouble = trouble.Title
@@ -99,15 +67,12 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	h.writeLayout(w, r, status, l)
 }
 
-func (v *visit) layout(section string) layout {
+func (v *request) layout(section string) layout {
 	l := layout{Title: cmp.Or(v.Title, sectionName(section)), Still: v.Still, Unfinished: v.Unfinished, Menu: v.menu(section)}
 	if v.user != nil {
 		l.User = explain.NamedPrincipal(v.user.Principal, v.user.Person.Name)
 	}
-	if v.knownHealth != nil {
-		status, answered := explain.Members(v.knownHealth.Nodes)
-		l.NoLeader = answered && status.LeaderID == ""
-	}
+	l.NoLeader = v.HasNoLeader()
 	if v.handler.cfg.Connect != nil {
 		l.Session, l.Login = v.token != "", v.token == "" && v.user != nil && !v.user.Everything
 	}
@@ -159,9 +124,9 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 		h.writeProblem(w, r, event.Errorf(event.CodeUnauthenticated, "start a download from its page"))
 		return
 	}
-	v, end := h.newVisit(r, 0)
+	v, end := h.begin(r, 0)
 	defer end()
-	write, found := downloads[r.PathValue("name")]
+	write, found := h.shared.Catalog.Downloads[r.PathValue("name")]
 	err := v.identify()
 	if err == nil && !found {
 		err = event.Errorf(event.CodeNotFound, "the console has no download %q", r.PathValue("name"))
@@ -170,7 +135,7 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		w.Header().Set("Content-Disposition", "attachment")
 		w.Header().Set("Content-Type", "application/octet-stream")
-		err = write(v, out)
+		err = write(v.visit, out)
 	}
 	switch {
 	case err != nil && out.written:
@@ -179,18 +144,4 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 		w.Header().Del("Content-Disposition")
 		h.writeProblem(w, r, err)
 	}
-}
-
-// take returns the first n elements of a sequence, and whether more follow.
-func take[T any](seq iter.Seq2[T, error], n int) (list []T, more bool, err error) {
-	for element, err := range seq {
-		if err != nil {
-			return list, false, err
-		}
-		if len(list) == n {
-			return list, true, nil
-		}
-		list = append(list, element)
-	}
-	return list, false, nil
 }

@@ -1,18 +1,13 @@
 package console
 
 import (
-	"context"
 	"net/http"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/nobucket"
 )
-
-// statusTimeout bounds a question to one node about itself.
-const statusTimeout = time.Second
 
 // problem is the picture of an error.
 type problem struct {
@@ -62,8 +57,6 @@ var problems = map[event.Code]problem{
 	event.CodeInternal:      {Title: "Something went wrong", Remedy: "The node's log has the details.", status: http.StatusInternalServerError},
 }
 
-func init() { functions["errorSentence"] = errorSentence }
-
 var beginsWithWord = regexp.MustCompile(`^[a-z]+:? `)
 
 // errorSentence makes a sentence of an error's message. A name at its beginning, such as order-17, keeps its case.
@@ -93,34 +86,4 @@ func newProblem(err error) problem {
 func (p problem) about(e *event.Error) problem {
 	p.Code, p.Message, p.Violations = e.Code, short(2000, e.Message), e.Violations[:min(len(e.Violations), 20)]
 	return p
-}
-
-// problem is newProblem for a read. After a timeout it finds out whether the cluster is the cause.
-func (v *visit) problem(err error) problem {
-	e := event.AsError(err)
-	if v.client == nil || e.Code != event.CodeUnavailable && e.Code != event.CodeDeadlineExceeded {
-		return newProblem(err)
-	}
-	if strings.Contains(e.Message, "no leader is known") { // a secured node then tells nobody its status
-		return noLeader.about(e)
-	}
-	ctx, cancel := context.WithTimeout(v.request.Context(), statusTimeout)
-	defer cancel()
-	switch status, statusErr := v.client.Status(ctx); {
-	case statusErr != nil:
-		return unreachable.about(e)
-	case status.LeaderID == "":
-		return noLeader.about(e)
-	}
-	return newProblem(err)
-}
-
-// writeProblem answers with a problem that the script puts into a dialog or a form.
-func (h *Handler) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
-	h.problemAnswer(err).write(w, r)
-}
-
-func (h *Handler) problemAnswer(err error) answer {
-	p := newProblem(err)
-	return answer{status: p.status, html: visible(h.render("problem", p))}
 }

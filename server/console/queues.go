@@ -26,14 +26,14 @@ var limitFields = []field{
 
 var keyFields = append([]field{{Name: "key", Label: "Key", Required: true}, {Name: "weight", Label: "Weight", Hint: "permits in each turn"}}, limitFields[:2]...)
 
-func init() {
-	addPage(page{Path: "queues", Template: "queues", Section: "queues", Load: loadQueues})
-	addPage(page{Path: "queue", Template: "queue", Section: "queues", Load: loadQueue})
-	functions["keyLimits"], functions["queueKey"] = explain.KeyLimits, explain.QueueKey
-	addLimitsAction("queue.set", "Change limits", limitFields, func(v *visit, a url.Values, l workflows.Limits, _ int) error {
+// addQueues adds the section's pages and actions to a catalog.
+func addQueues(catalog *Catalog) {
+	catalog.AddPage(page{Path: "queues", Template: "queues", Section: "queues", Load: loadQueues})
+	catalog.AddPage(page{Path: "queue", Template: "queue", Section: "queues", Load: loadQueue})
+	addLimitsAction(catalog, "queue.set", "Change limits", limitFields, func(v *visit, a url.Values, l workflows.Limits, _ int) error {
 		return v.client.SetQueue(v.ctx, a.Get("name"), l)
 	})
-	addLimitsAction("queue.key", "Set a key", keyFields, func(v *visit, a url.Values, l workflows.Limits, weight int) error {
+	addLimitsAction(catalog, "queue.key", "Set a key", keyFields, func(v *visit, a url.Values, l workflows.Limits, weight int) error {
 		return v.client.SetQueueKey(v.ctx, a.Get("name"), a.Get("key"), workflows.KeyLimits{AtOnce: l.AtOnce, Rate: l.Rate, Weight: weight})
 	})
 	for _, c := range []struct {
@@ -45,7 +45,7 @@ func init() {
 		{"resume", "Resume", "resumed", "The waiting work begins as fast as the limits allow.", core.Control, (*client.Client).ResumeQueue},
 		{"rm", "Delete", "deleted", "Its limits and the settings of its keys are lost. Code that names the queue creates it again.", core.Define, (*client.Client).DeleteQueue},
 	} {
-		addAction(action{
+		catalog.AddAction(action{
 			Name: "queue." + c.verb, Label: c.label, Main: c.verb == "resume", Destructive: c.verb == "rm", Needs: needs(c.right, core.Queues),
 			Ask: func(_ *visit, a url.Values) (dialog, error) {
 				return dialog{Title: c.label + " " + a.Get("name"), Text: c.warning, Harmful: c.verb == "rm"}, nil
@@ -62,13 +62,13 @@ func init() {
 	}
 }
 
-func addLimitsAction(name, label string, fields []field, set func(v *visit, a url.Values, l workflows.Limits, weight int) error) {
-	addAction(action{
+func addLimitsAction(catalog *Catalog, name, label string, fields []field, set func(v *visit, a url.Values, l workflows.Limits, weight int) error) {
+	catalog.AddAction(action{
 		Name: name, Label: label, Needs: needs(core.Define, core.Queues),
 		Ask: func(v *visit, a url.Values) (dialog, error) {
 			d := dialog{Title: label + " of " + a.Get("name"), Text: "An empty field stays as it is, and 0 removes a limit.", Fields: slices.Clone(fields)}
 			if !v.confirms() {
-				d.showLimits(v, a)
+				showLimits(&d, v, a)
 			}
 			return d, nil
 		},
@@ -91,7 +91,7 @@ func addLimitsAction(name, label string, fields []field, set func(v *visit, a ur
 
 // showLimits adds the present limits to a dialog. They are not the fields' values, because a limit that a person sets
 // no longer follows the code.
-func (d *dialog) showLimits(v *visit, a url.Values) {
+func showLimits(d *dialog, v *visit, a url.Values) {
 	key, forKey := a.Get("key"), d.Fields[0].Name == "key"
 	if forKey {
 		d.Fields[0].Value = key

@@ -21,9 +21,9 @@ const (
 	attemptsShown = 10
 )
 
-func init() {
-	addPage(page{Path: "run", Template: "run", Section: "runs", Load: loadRun})
-	addPage(page{Path: "history", Template: "run_history", Section: "runs", Load: loadHistory})
+func addRunPages(catalog *Catalog) {
+	catalog.AddPage(page{Path: "run", Template: "run", Section: "runs", Load: loadRun})
+	catalog.AddPage(page{Path: "history", Template: "run_history", Section: "runs", Load: loadHistory})
 }
 
 // runHead is what the timeline and the history of a run share.

@@ -14,8 +14,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-func init() {
-	addAction(action{
+func addRunActions(catalog *Catalog) {
+	catalog.AddAction(action{
 		Name: "run.signal", Label: "Signal", Needs: needsOnRuns(core.Signal),
 		Ask:     askMessage("Send a signal", "The run gets it once, even if it is paused or has no worker now."),
 		Command: messageCommand("signal"),
@@ -24,7 +24,7 @@ func init() {
 			return outcome{Text: run.ID + " has the signal " + name + "."}, err
 		}),
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "run.update", Label: "Update", Needs: needsOnRuns(core.Signal),
 		Ask:     askMessage("Send an update", "The workflow's code checks the update, changes the run, and answers."),
 		Command: messageCommand("update"),
@@ -32,7 +32,7 @@ func init() {
 			return answerOf(v.client.UpdateRun(v.ctx, run, v.once, name, input))
 		}),
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "run.query", Label: "Query", Needs: needsOnRuns(core.Read),
 		Ask:     askMessage("Query the run", "The workflow's code answers. A query changes nothing."),
 		Command: messageCommand("query"),
@@ -40,7 +40,7 @@ func init() {
 			return answerOf(v.client.QueryExactRun(v.ctx, run, name, input))
 		}),
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "run.retry-now", Label: "Retry now", Main: true, Needs: needsOnRuns(core.Control),
 		Command: func(a url.Values) string {
 			return onRun("retry", a).Switch("now", true).Flag("seq", a.Get("seq")).String()
@@ -49,8 +49,8 @@ func init() {
 			return outcome{Text: "The step's next attempt begins now."}, v.client.RetryStep(v.ctx, run, seq)
 		}),
 	})
-	addAction(action{Name: "run.complete", Label: "Give it a result", Needs: needsOnRuns(core.Control), Ask: askCompletion, Command: completionCommand, Do: onStep(completeStep)})
-	addAction(action{Name: "run.reset", Label: "Reset to here", Destructive: true, Needs: needsOnRuns(core.Control), Ask: askReset, Command: resetCommand, Do: onStep(resetRun)})
+	catalog.AddAction(action{Name: "run.complete", Label: "Give it a result", Needs: needsOnRuns(core.Control), Ask: askCompletion, Command: completionCommand, Do: onStep(completeStep)})
+	catalog.AddAction(action{Name: "run.reset", Label: "Reset to here", Destructive: true, Needs: needsOnRuns(core.Control), Ask: askReset, Command: resetCommand, Do: onStep(resetRun)})
 }
 
 // onRun returns a command on the argument "run".
@@ -161,7 +161,7 @@ func askReset(v *visit, a url.Values) (dialog, error) {
 		Repeats: preview.Repeats,
 		Fields:  []field{noteField, {Name: "drop-signals", Label: "Do not deliver later signals again", Check: true, Value: a.Get("without-signals")}},
 	}
-	d.askRisks(v, preview, workflows.RiskRepeat, false)
+	askRisks(&d, v, preview, workflows.RiskRepeat, false)
 	return d, err
 }
 

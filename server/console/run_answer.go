@@ -18,8 +18,8 @@ const (
 	otherWorkLabel = "It is other work"
 )
 
-func init() {
-	addAction(action{Name: "runs.answer", Label: "Answer", Main: true, Needs: needsOnRuns(core.Control), Ask: askAnswer, Command: answerCommand, Do: answerChanges})
+func addAnswerAction(catalog *Catalog) {
+	catalog.AddAction(action{Name: "runs.answer", Label: "Answer", Main: true, Needs: needsOnRuns(core.Control), Ask: askAnswer, Command: answerCommand, Do: answerChanges})
 }
 
 // eachAnswer calls offer with the label and the arguments of each possible answer. The answer that keeps the keys is first.
@@ -38,7 +38,7 @@ func eachAnswer(p workflows.RepairPause, offer func(label, action string, args [
 }
 
 // offerAnswers adds the buttons that answer for a pause to a dialog.
-func (d *dialog) offerAnswers(v *visit, p workflows.RepairPause) {
+func offerAnswers(d *dialog, v *visit, p workflows.RepairPause) {
 	if len(p.OtherWork) == 0 {
 		return
 	}

@@ -30,7 +30,7 @@ func (m *actionMenu) suggest(label, name string, args []any) {
 func (m *actionMenu) add(label, name string, args []any) {
 	switch button := m.visit.styledButton(label, name, "", false, args); {
 	case button == "":
-	case actions[name].Destructive:
+	case m.visit.action(name).Destructive:
 		m.Destructive = append(m.Destructive, button)
 	default:
 		m.Items = append(m.Items, button)

@@ -36,7 +36,7 @@ func previewRetry(v *visit, run client.RunID, d *dialog) error {
 	case r.Status == workflows.Failed:
 		d.Text += " " + explain.RetryKeepsIDs
 	}
-	d.askRisks(v, p, 0, r.Status != workflows.Running)
+	askRisks(d, v, p, 0, r.Status != workflows.Running)
 	d.Repeats = p.Repeats
 	return err
 }

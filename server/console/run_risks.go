@@ -14,7 +14,7 @@ const acceptField = "accept:"
 
 // askRisks adds the facts of one run's repair to its dialog. Each undecided work gets a checkbox, and so does each kind of
 // risk that taken lacks.
-func (d *dialog) askRisks(v *visit, p client.RepairPreview, taken workflows.Risks, takesResults bool) {
+func askRisks(d *dialog, v *visit, p client.RepairPreview, taken workflows.Risks, takesResults bool) {
 	for _, line := range p.Warnings {
 		d.Text += " Warning: " + line + "."
 	}
@@ -27,7 +27,7 @@ func (d *dialog) askRisks(v *visit, p client.RepairPreview, taken workflows.Risk
 		if len(pause.OtherWork) == 0 {
 			d.Text += " " + pause.Advice() + "."
 		}
-		d.offerAnswers(v, pause)
+		offerAnswers(d, v, pause)
 	}
 	for _, u := range p.Undecided {
 		d.Harmful = true
@@ -42,11 +42,11 @@ func (d *dialog) askRisks(v *visit, p client.RepairPreview, taken workflows.Risk
 		for _, why := range kind.Reasons(left) {
 			reasons = append(reasons, sentence(why)+".")
 		}
-		d.askRisk(kind, strings.Join(reasons, " "))
+		askRisk(d, kind, strings.Join(reasons, " "))
 	}
 }
 
-func (d *dialog) askRisk(kind workflows.Risks, why string) {
+func askRisk(d *dialog, kind workflows.Risks, why string) {
 	d.Harmful = true
 	d.Fields = append(d.Fields, field{Name: acceptField + kind.String(), Label: "Accept this risk: " + why, Check: true})
 }

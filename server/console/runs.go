@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -15,16 +16,31 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-func init() {
-	addPage(page{Path: "runs", Template: "runs", Section: "runs", Load: loadRuns})
-	addPage(page{Path: "workflows", Template: "runs_workflows", Section: "runs", Load: loadWorkflows})
+// addRuns adds the section's pages and actions to a catalog.
+func addRuns(catalog *Catalog) {
+	catalog.AddPage(page{Path: "runs", Template: "runs", Section: "runs", Load: loadRuns})
+	catalog.AddPage(page{Path: "workflows", Template: "runs_workflows", Section: "runs", Load: loadWorkflows})
+	addRunPages(catalog)
+	addWorkersPage(catalog)
+	addFailuresPage(catalog)
+	addChanges(catalog)
+	addRunActions(catalog)
+	addAnswerAction(catalog)
+	addRepairActions(catalog)
+	addForgottenActions(catalog)
 }
 
 // statusUnpaused selects the runs that show as running. In a filter, the status running includes the paused runs.
 const statusUnpaused = "unpaused"
 
+// runStatus is a state by which runs are counted.
+type runStatus status
+
+// Words returns the text of the state for people.
+func (s runStatus) Words() string { return status(s).Words() }
+
 // runStatuses are the states by which runs are counted, in the order of the page. Each run is in one of them.
-var runStatuses = []status{
+var runStatuses = []runStatus{
 	{statusUnpaused, "busy"}, {"paused", "bad"}, {"completed", "good"}, {"failed", "bad"},
 	{"timed_out", "bad"}, {"canceled", ""}, {"terminated", ""}, {"continued", ""},
 }
@@ -67,7 +83,7 @@ func newRunRow(r client.Run) runRow {
 func (r runRow) Dismissal() string { return explain.Dismissal(r.Run) }
 
 // Label returns the name under which the pages count the runs in a state.
-func (s status) Label() string {
+func (s runStatus) Label() string {
 	if s.Text == statusUnpaused {
 		return string(workflows.Running)
 	}
@@ -145,7 +161,7 @@ func firstRuns(v *visit, filter string, o client.ListOptions) (client.RunPage, e
 
 type workflowsPage struct {
 	runsHead
-	Statuses []status
+	Statuses []runStatus
 	Counts   runCounts
 	listPage[client.WorkflowVersions]
 }
@@ -175,4 +191,12 @@ func (p workflowsPage) listing() listing[client.WorkflowVersions] {
 		l.columns = append(l.columns, byRuns(s.Label(), s.Text))
 	}
 	return l
+}
+
+func attributeFilter(name string, value any) string {
+	if text, isText := value.(string); isText {
+		return name + " = " + explain.FilterText(text)
+	}
+	literal, _ := json.Marshal(value) // it was JSON
+	return name + " = " + string(literal)
 }

@@ -54,15 +54,15 @@ var runChanges = []runChange{
 		text: "The end comes at once. The workflow's code cannot clean up or compensate."},
 }
 
-func init() {
+func addChanges(catalog *Catalog) {
 	var verbs []string
 	for _, ch := range runChanges {
-		addAction(action{Name: "runs." + ch.verb, Label: ch.label(), Destructive: ch.harmful, Needs: needsOnRuns(core.Control), Ask: ch.ask, Command: ch.command, Do: ch.change})
+		catalog.AddAction(action{Name: "runs." + ch.verb, Label: ch.label(), Destructive: ch.harmful, Needs: needsOnRuns(core.Control), Ask: ch.ask, Command: ch.command, Do: ch.change})
 		verbs = append(verbs, ch.verb)
 	}
 	retry := runChanges[0] // where it is the remedy, it has the accent colour
-	addAction(action{Name: "run.retry", Label: "Retry", Main: true, Needs: needsOnRuns(core.Control), Ask: retry.ask, Command: retry.command, Do: retry.change})
-	addAction(action{
+	catalog.AddAction(action{Name: "run.retry", Label: "Retry", Main: true, Needs: needsOnRuns(core.Control), Ask: retry.ask, Command: retry.command, Do: retry.change})
+	catalog.AddAction(action{
 		Name: "runs.matching", Label: "Change all matching runs", Needs: needsOnRuns(core.Control),
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{
@@ -78,7 +78,7 @@ func init() {
 			return outcome{Next: ask("runs."+a.Get("verb"), url.Values{"filter": {a.Get("filter")}})}, nil
 		},
 	})
-	addAction(action{Name: "runs.start", Label: "Start a run", Main: true, Needs: needsOnRuns(core.Start), Ask: askStart, Command: startCommand, Do: startRun})
+	catalog.AddAction(action{Name: "runs.start", Label: "Start a run", Main: true, Needs: needsOnRuns(core.Start), Ask: askStart, Command: startCommand, Do: startRun})
 }
 
 func (ch runChange) label() string { return sentence(strings.Replace(ch.verb, "-", " ", 1)) }
@@ -129,7 +129,7 @@ func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
 		err = risks.UnmarshalText([]byte(a.Get("risks")))
 		d.Text = cmp.Or(a.Get("so-far"), d.Text)
 		for kind := range risks.Kinds() {
-			d.askRisk(kind, sentence(explain.RiskMeaning[kind])+".")
+			askRisk(&d, kind, sentence(explain.RiskMeaning[kind])+".")
 		}
 	}
 	if err == nil && len(runs) > 0 && ch.leavesWork() && !v.confirms() {

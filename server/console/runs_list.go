@@ -19,7 +19,7 @@ const statusUnresolved = "unresolved"
 type runList struct {
 	runsHead
 	Counts   *runCounts // of the search without its status; nil: unknown
-	Statuses []status
+	Statuses []runStatus
 	Help     string
 	Filter   string // the whole search
 	Rows     []runRow
@@ -75,8 +75,7 @@ func countUnresolved(v *visit) (runCounts, error) {
 	}
 	f, err := v.client.Failures(v.ctx, "")
 	if err == nil {
-		v.health()
-		v.knownHealth.Failures = f // so that the badge in the navigation has the same number
+		v.SetFailures(f)
 	}
 	return unresolvedOf(f), err
 }
@@ -138,3 +137,6 @@ func filterOrID(text string) string {
 	}
 	return "id = " + explain.FilterText(text)
 }
+
+// unresolvedRuns counts the runs with unresolved failures.
+func unresolvedRuns(f client.Failures) uint64 { return unresolvedOf(f).Of("", "") }

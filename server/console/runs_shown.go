@@ -20,7 +20,6 @@ import (
 const (
 	// A dialog counts at most runsCounted runs, and begins no new page after countTime.
 	runsCounted = 10000
-	countTime   = 2 * time.Second
 	runsInPage  = 1000
 	// batchTime is for how long a change begins new pages. The next dialog then asks about the remaining runs.
 	batchTime = 10 * time.Second

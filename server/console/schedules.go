@@ -21,9 +21,11 @@ const (
 	scheduleSource = "/edri/schedules"
 )
 
-func init() {
-	addPage(page{Path: "schedules", Template: "schedules", Section: "schedules", Load: loadSchedules})
-	addPage(page{Path: "schedule", Template: "schedule", Section: "schedules", Load: loadSchedule})
+// addSchedules adds the section's pages and actions to a catalog.
+func addSchedules(catalog *Catalog) {
+	catalog.AddPage(page{Path: "schedules", Template: "schedules", Section: "schedules", Load: loadSchedules})
+	catalog.AddPage(page{Path: "schedule", Template: "schedule", Section: "schedules", Load: loadSchedule})
+	addScheduleActions(catalog)
 }
 
 // scheduleRow is a schedule with its state in words.
@@ -190,14 +192,6 @@ func (p *schedulePage) loadFires(v *visit) error {
 		}
 	}
 	return nil
-}
-
-// unlessHidden returns nil for the errors of events that are deleted, or that the reader may not see.
-func unlessHidden(err error) error {
-	if code := event.CodeOf(err); code == event.CodeDenied || code == event.CodeCompacted {
-		return nil
-	}
-	return err
 }
 
 // loadReports reads the newest reports of fires that were skipped or missed, or that failed.

@@ -12,14 +12,14 @@ import (
 	"github.com/edri-io/edri/server/explain"
 )
 
-func init() {
+func addScheduleActions(catalog *Catalog) {
 	controls := needs(core.Control, core.Schedules)
 	command := func(verb string, flags ...string) func(url.Values) string {
 		return func(a url.Values) string {
 			return withFlags(shell.Edri("schedule "+verb, a.Get("name")), a, flags...).String()
 		}
 	}
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "schedule.pause", Label: "Pause", Needs: controls, Command: command("pause", "note"),
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Pause " + a.Get("name"), Text: "It does not fire for the times that pass during the pause, not even later.", Fields: []field{noteField}}, nil
@@ -29,14 +29,14 @@ func init() {
 			return outcome{Text: s.Name + " is paused."}, err
 		},
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "schedule.resume", Label: "Resume", Main: true, Needs: controls, Command: command("resume"),
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			s, err := v.client.ResumeSchedule(v.ctx, a.Get("name"))
 			return outcome{Text: s.Name + " continues at its next time."}, err
 		},
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "schedule.trigger", Label: "Trigger", Needs: controls, Command: command("trigger"),
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Trigger " + a.Get("name"), Text: "It fires once now, even if it is paused. Its other times stay as they are."}, nil
@@ -53,9 +53,9 @@ func init() {
 			return outcome{Text: "Triggered " + a.Get("name") + ": " + explain.Fired(f) + "."}, err
 		},
 	})
-	addAction(action{Name: "schedule.preview", Label: "Backfill", Needs: controls, Command: command("backfill"), Ask: askRange, Do: previewBackfill})
-	addAction(action{Name: "schedule.backfill", Label: "Begin the backfill", Needs: controls, Command: command("backfill", "from", "to"), Ask: askBackfill, Do: backfill})
-	addAction(action{
+	catalog.AddAction(action{Name: "schedule.preview", Label: "Backfill", Needs: controls, Command: command("backfill"), Ask: askRange, Do: previewBackfill})
+	catalog.AddAction(action{Name: "schedule.backfill", Label: "Begin the backfill", Needs: controls, Command: command("backfill", "from", "to"), Ask: askBackfill, Do: backfill})
+	catalog.AddAction(action{
 		Name: "schedule.stop", Label: "Stop", Needs: controls, Command: command("backfill", "stop"),
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Stop the backfill of " + a.Get("name"), Text: "Requests and runs that it has started continue."}, nil

@@ -42,11 +42,12 @@ type search struct {
 	follows                  bool   // hi has been last, so each request searches the new events
 	missing                  string // the node's warning about deleted events
 
-	began  time.Time
-	rounds uint64        // that have begun
-	left   time.Duration // of the last round
-	spent  time.Duration
-	bytes  int // of the hits' data
+	roundTime time.Duration
+	began     time.Time
+	rounds    uint64        // that have begun
+	left      time.Duration // of the last round
+	spent     time.Duration
+	bytes     int // of the hits' data
 }
 
 // begin finds the bounds, and makes the first read.
@@ -115,7 +116,7 @@ func (s *search) follow(v *visit) error {
 func (s *search) runSlice(v *visit) error {
 	if s.left <= 0 {
 		s.rounds++
-		s.left = v.handler.searches.roundTime
+		s.left = s.roundTime
 	}
 	began := time.Now()
 	if err := s.readFor(v, s.lo > s.first, min(s.left, sliceTime)); err != nil {

@@ -31,6 +31,9 @@ type searches struct {
 	kept []*keptSearch // the last used first
 }
 
+// newSearches returns an empty table.
+func newSearches() *searches { return &searches{roundTime: roundTime} }
+
 type keptSearch struct {
 	key     string
 	grouped bool
@@ -70,13 +73,21 @@ func (t *searches) get(key string, grouped bool) *keptSearch {
 	return k
 }
 
-// runSearch goes on with the search of a name, or else begins fresh. Only users with the same rights share a search.
-func (v *visit) runSearch(name string, fresh *search, rounds uint64) (searchResult, error) {
-	history, err := v.historyVersion()
+// searchSpec says what a search looks for.
+type searchSpec struct {
+	Query client.Query
+	Tally *tally // nil: the search ends when it has a page of hits
+	Lists bool   // it keeps rows
+}
+
+// run goes on with the search of a name, or else begins it. Only users with the same rights share a search.
+func (t *searches) run(v *visit, name string, spec searchSpec, rounds uint64) (searchResult, error) {
+	fresh := &search{query: spec.Query, tally: spec.Tally, lists: spec.Lists, roundTime: t.roundTime}
+	history, err := readHistoryVersion(v)
 	if err != nil {
 		return searchResult{}, err
 	}
-	k := v.handler.searches.get(fmt.Sprintf("%q %#v", name, v.user.Identity), fresh.tally != nil && fresh.tally.groups != nil)
+	k := t.get(fmt.Sprintf("%q %#v", name, v.user.Identity), fresh.tally != nil && fresh.tally.groups != nil)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.history == history && time.Now().Before(k.until) && k.search.first != 0 {
@@ -118,7 +129,7 @@ func (k *keptSearch) goOn(v *visit, rounds uint64) (searchResult, error) {
 	for _, g := range result.Chart.Groups {
 		shown = append(shown, g.example)
 	}
-	return result, v.checkEventsExist(shown)
+	return result, checkEventsExist(v, shown)
 }
 
 func (k *keptSearch) prolong(rounds uint64) {
@@ -135,7 +146,7 @@ type historyVersion struct {
 	deletion event.Position
 }
 
-func (v *visit) historyVersion() (historyVersion, error) {
+func readHistoryVersion(v *visit) (historyVersion, error) {
 	status, err := v.client.Status(v.ctx)
 	if err != nil || !v.May(core.Read, core.Streams, event.AuditStream) {
 		return historyVersion{epoch: status.Epoch}, err
@@ -148,7 +159,7 @@ func (v *visit) historyVersion() (historyVersion, error) {
 }
 
 // checkEventsExist returns compacted if one of the events is deleted.
-func (v *visit) checkEventsExist(positions []event.Position) error {
+func checkEventsExist(v *visit, positions []event.Position) error {
 	const atOnce = 8 // the cluster may be far away
 	for some := range slices.Chunk(positions, atOnce) {
 		errs := make([]error, len(some))

@@ -57,7 +57,7 @@ func (s section) badge(h health) badge {
 	case "":
 		return badge{}
 	case "workflow":
-		n, b.Means = unresolvedOf(h.Failures).Of("", ""), "unresolved"
+		n, b.Means = unresolvedRuns(h.Failures), "unresolved"
 	case "subscription":
 		n, b.Means = countIf(rowsOf(h.Subscriptions, h.subscriptionState), subscriptionState.isTroubled), "failing or paused"
 	default:
@@ -81,13 +81,13 @@ func countIf[T any](list []T, holds func(T) bool) (n uint64) {
 }
 
 // menu returns the sections that the user may read. If the rights are unknown, it returns all.
-func (v *visit) menu(current string) (entries []entry) {
+func (v *request) menu(current string) (entries []entry) {
 	var found health
 	if v.user != nil && v.ctx.Err() == nil {
 		found = v.health()
 	}
 	for _, s := range sections {
-		_, exists := pages[s.Path]
+		_, exists := v.handler.shared.Catalog.Pages[s.Path]
 		hidden := s.object != "" && !v.MaySome(core.Read, s.object) || s.part != "" && !v.May(core.Read, core.Cluster, s.part)
 		if !exists || hidden && v.user != nil {
 			continue
@@ -95,4 +95,23 @@ func (v *visit) menu(current string) (entries []entry) {
 		entries = append(entries, entry{s, s.Path == current, s.badge(found)})
 	}
 	return entries
+}
+
+// newCatalog returns the pages and actions of all sections.
+func newCatalog(kept *searches) *Catalog {
+	catalog := NewCatalog()
+	addOverview(catalog)
+	addEvents(catalog, kept)
+	addStreams(catalog, kept)
+	addSubscriptions(catalog)
+	addRuns(catalog)
+	addQueues(catalog)
+	addKeys(catalog)
+	addSchedules(catalog)
+	addTypes(catalog)
+	addLinks(catalog)
+	addTunnels(catalog)
+	addAccess(catalog)
+	addFind(catalog)
+	return catalog
 }

@@ -153,7 +153,7 @@ func (h *Handler) admit(ctx context.Context, r *http.Request) (token, principal 
 	if token, err = h.tokenOfLogin(ctx, r); err != nil {
 		return "", "", err
 	}
-	v, end := h.newVisit(r, readTimeout)
+	v, end := h.begin(r, readTimeout)
 	defer end()
 	if err := v.identifyBy(token); err != nil {
 		return "", "", err

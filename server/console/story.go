@@ -26,7 +26,7 @@ type storyLine struct {
 	Below    []storyLine
 }
 
-func (v *visit) story(p event.Position) storyCard {
+func loadStory(v *visit, p event.Position) storyCard {
 	s, err := remember(v, fmt.Sprint("story ", p), time.Minute, func() (client.Story, error) {
 		s, err := v.client.Story(v.ctx, p, client.AllowStale)
 		if event.CodeOf(err) == event.CodeNotFound { // this node may lag

@@ -20,12 +20,14 @@ const shownCategories = 12
 // usageFactor keeps the categories longer than other results: their sample takes 200 reads, and changes slowly.
 const usageFactor = 400
 
-func init() {
-	addPage(page{Path: "streams", Template: "streams", Section: "streams", Load: loadStreams})
-	addAction(action{
+// addStreams adds the section's pages and actions to a catalog.
+func addStreams(catalog *Catalog, kept *searches) {
+	catalog.AddPage(page{Path: "streams", Template: "streams", Section: "streams", Load: loadStreams})
+	catalog.AddAction(action{
 		Name: "streams.purge", Label: "Purge", Destructive: true,
 		Needs: func(url.Values) []core.Right { return rights(core.Control, core.Cluster, core.PartRetention) },
-		Ask:   askPurge, Do: doPurge,
+		Ask:   askPurge,
+		Do:    func(v *visit, a url.Values) (outcome, error) { return doPurge(v, kept, a) },
 		Command: func(a url.Values) string {
 			return shell.Edri("streams purge", a.Get("stream")).Flag("before", a.Get("before")).String()
 		},
@@ -62,7 +64,7 @@ func loadStreams(v *visit) (any, error) {
 	prefix, after := v.query.Get("prefix"), v.query.Get("after")
 	p, err := remember(v, "streams "+v.query.Encode(), 10*time.Second, func() (p streamsPage, err error) {
 		l := streamListing
-		if l.keep, err = v.lastEventInRange(); err != nil {
+		if l.keep, err = lastEventInRange(v); err != nil {
 			return p, err
 		}
 		streams, more, err := v.client.StreamPage(v.ctx, prefix, after, listWindow)
@@ -84,13 +86,13 @@ func loadStreams(v *visit) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	usage, err := rememberBy(v, "usage", usageFactor, time.Minute, v.usage)
+	usage, err := rememberBy(v, "usage", usageFactor, time.Minute, func() (explain.Usage, error) { return measureUsage(v) })
 	p.Categories, p.Estimated, p.UsageErr = explain.Largest(usage.Categories, shownCategories), usage.Estimated, err
 	return p, nil
 }
 
 // lastEventInRange returns a test for the page's time range, or nil. A list of streams has positions, but no times.
-func (v *visit) lastEventInRange() (func(client.Stream) bool, error) {
+func lastEventInRange(v *visit) (func(client.Stream) bool, error) {
 	within, _ := timeRangeOf(v.query) // the list shows the error
 	if within == (timeRange{}) {
 		return nil, nil
@@ -105,17 +107,8 @@ func (v *visit) lastEventInRange() (func(client.Stream) bool, error) {
 	}, err
 }
 
-func (v *visit) oneEvent(q client.Query) (e event.Recorded, found bool, err error) {
-	q.Limit = 1
-	r := v.openRead(q)
-	defer r.Close()
-	r.OnWarning(func(string) {}) // callers ask for an event that is left
-	found = r.Next()
-	return r.Event(), found, r.Err()
-}
-
-// usage measures the events that the user may read.
-func (v *visit) usage() (explain.Usage, error) {
+// measureUsage measures the events that the user may read.
+func measureUsage(v *visit) (explain.Usage, error) {
 	first, found, err := v.oneEvent(client.Query{})
 	if !found {
 		return explain.Usage{}, err
@@ -143,7 +136,7 @@ func askPurge(v *visit, a url.Values) (dialog, error) {
 	}, err
 }
 
-func doPurge(v *visit, a url.Values) (outcome, error) {
+func doPurge(v *visit, kept *searches, a url.Values) (outcome, error) {
 	before, err := strconv.ParseUint(a.Get("before"), 10, 64)
 	if err != nil || before < 2 {
 		return outcome{}, event.Errorf(event.CodeInvalid, "the first revision to keep must be 2 or more, not %q", a.Get("before"))
@@ -153,7 +146,7 @@ func doPurge(v *visit, a url.Values) (outcome, error) {
 		text += " Note: " + said
 	}
 	err = v.client.PurgeStream(v.ctx, a.Get("stream"), event.Revision(before))
-	v.handler.searches.clear()
+	kept.clear()
 	return outcome{Text: text}, err
 }
 

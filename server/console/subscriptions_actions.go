@@ -15,8 +15,8 @@ import (
 
 var controlsSubscription = needs(core.Control, core.Subscriptions)
 
-func init() {
-	addAction(action{
+func addSubscriptionActions(catalog *Catalog) {
+	catalog.AddAction(action{
 		Name: "subscription.pause", Label: "Pause", Needs: controlsSubscription,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{Title: "Pause " + a.Get("name"), Text: "Its members get no events until you resume it. No event is lost.", Fields: []field{noteField}}, nil
@@ -29,7 +29,7 @@ func init() {
 			return outcome{Text: s.Name + " is paused."}, err
 		},
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "subscription.resume", Label: "Resume", Main: true, Needs: controlsSubscription,
 		Command: func(a url.Values) string { return onSubscription("resume", a).String() },
 		Do: func(v *visit, a url.Values) (outcome, error) {
@@ -37,7 +37,7 @@ func init() {
 			return outcome{Text: s.Name + " delivers again."}, err
 		},
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "subscription.seek", Label: "Seek", Destructive: true, Needs: controlsSubscription,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{
@@ -49,7 +49,7 @@ func init() {
 		Command: func(a url.Values) string { return onSubscription("seek", a).Flag("to", a.Get("to")).String() },
 		Do:      seekSubscription,
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "pending.retry", Label: "Retry now", Needs: controlsSubscription,
 		Command: func(a url.Values) string { return onSubscription("retry", a).String() },
 		Do: func(v *visit, a url.Values) (outcome, error) {
@@ -60,7 +60,7 @@ func init() {
 			return outcome{Text: fmt.Sprintf("Event %s is delivered again now.", number(p))}, err
 		},
 	})
-	addAction(action{
+	catalog.AddAction(action{
 		Name: "pending.skip", Label: "Skip", Destructive: true, Needs: controlsSubscription,
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{
@@ -79,12 +79,12 @@ func init() {
 			return outcome{Text: fmt.Sprintf("Skipped event %s.", number(p))}, err
 		},
 	})
-	addDeadLetterActions()
+	addDeadLetterActions(catalog)
 }
 
 var reasonField = field{Name: "reason", Label: "Reason", Hint: "An event in the dead-letter stream records it.", Required: true}
 
-func addDeadLetterActions() {
+func addDeadLetterActions(catalog *Catalog) {
 	redrive := action{
 		Name: "dead.redrive", Label: "Redrive", Needs: controlsSubscription,
 		Command: func(a url.Values) string { return deadCommand("redrive", a) },
@@ -94,15 +94,15 @@ func addDeadLetterActions() {
 			})
 		},
 	}
-	addAction(redrive)
+	catalog.AddAction(redrive)
 	redrive.Name, redrive.Label, redrive.Main = "dead.redrive-all", "Redrive all", true
 	redrive.Ask = func(v *visit, a url.Values) (dialog, error) {
 		d := dialog{Text: "They are delivered again, and their attempts count from zero."}
 		err := askAllDead(v, a, "Redrive", &d)
 		return d, err
 	}
-	addAction(redrive)
-	addAction(action{
+	catalog.AddAction(redrive)
+	catalog.AddAction(action{
 		Name: "dead.dismiss", Label: "Dismiss", Destructive: true, Needs: controlsSubscription,
 		Ask: func(v *visit, a url.Values) (d dialog, err error) {
 			d = dialog{

@@ -12,10 +12,11 @@ import (
 	"github.com/edri-io/edri/server/explain"
 )
 
-func init() {
-	addPage(page{Path: "tunnels", Template: "tunnels", Section: "tunnels", Load: loadTunnels})
-	addPage(page{Path: "tunnel", Template: "tunnel", Section: "tunnels", Load: loadTunnel})
-	addAction(action{
+// addTunnels adds the section's pages and actions to a catalog.
+func addTunnels(catalog *Catalog) {
+	catalog.AddPage(page{Path: "tunnels", Template: "tunnels", Section: "tunnels", Load: loadTunnels})
+	catalog.AddPage(page{Path: "tunnel", Template: "tunnel", Section: "tunnels", Load: loadTunnel})
+	catalog.AddAction(action{
 		Name: "tunnel.close", Label: "Close", Destructive: true,
 		// Before its first handler, a tunnel belongs to any subscription.
 		Needs: func(a url.Values) []core.Right {

@@ -11,15 +11,18 @@ import (
 )
 
 const (
+	// subscriptionsSearched is how many subscriptions a page reads at most to find some of them.
+	subscriptionsSearched = 1000
 	// typeChangesSearched and maxTypeChangesBytes bound the changes of types that a page reads.
 	typeChangesSearched = 200
 	maxTypeChangesBytes = 8 << 20
 	versionsShown       = 10
 )
 
-func init() {
-	addPage(page{Path: "types", Template: "types", Section: "types", Load: loadTypes})
-	addPage(page{Path: "type", Template: "type", Section: "types", Load: loadType})
+// addTypes adds the section's pages and actions to a catalog.
+func addTypes(catalog *Catalog) {
+	catalog.AddPage(page{Path: "types", Template: "types", Section: "types", Load: loadTypes})
+	catalog.AddPage(page{Path: "type", Template: "type", Section: "types", Load: loadType})
 }
 
 // typeRow is an event type with the subscriptions that get it.

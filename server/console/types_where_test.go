@@ -14,3 +14,22 @@ func TestASubscriptionWithAWhereTakesOnlySomeEventsOfAType(t *testing.T) {
 		t.Errorf("got %+v, want that only the first takes all events", row.Readers)
 	}
 }
+
+func TestAFilterSelectsAllSomeOrNoEventsOfAType(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string][2]bool{
+		`{}`:                                             {true, true},
+		`{"exact":{"type":"a.b"}}`:                       {true, true},
+		`{"suffix":{"type":".c"}}`:                       {false, false},
+		`{"exact":{"source":"/x"}}`:                      {true, false},
+		`{"not":{"prefix":{"type":"a."}}}`:               {false, false},
+		`{"not":{"exact":{"type":"a.b","source":"/x"}}}`: {true, false},
+		`{"any":[{"exact":{"type":"c"}},{"prefix":{"type":"a"}}]}`:       {true, true},
+		`{"all":[{"exact":{"source":"/x"}},{"exact":{"type":"other"}}]}`: {false, false},
+	} {
+		f, err := event.ParseFilter([]byte(text))
+		if may, must := selectsType(&f, "a.b"); err != nil || [2]bool{may, must} != want {
+			t.Errorf("%s: got %v and %v, want %v (%v)", text, may, must, want, err)
+		}
+	}
+}

@@ -7,30 +7,28 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/priorwrites"
 	"github.com/edri-io/edri/server/explain"
 )
 
-const (
-	// readTimeout bounds the calls for a page or a dialog, and actionTimeout the calls of an action.
-	readTimeout   = 5 * time.Second
-	actionTimeout = 30 * time.Second
-)
+// Shared is what all visits of one console have in common.
+type Shared struct {
+	Catalog *Catalog
+
+	memos memos
+}
 
 // visit is one request. A page's template gets it as $.
 type visit struct {
 	ctx     context.Context
-	handler *Handler
+	shared  *Shared
 	request *http.Request
 	query   url.Values
-	token   string // of the session; empty: none. identify sets it
 	client  *client.Client
-	user    *explain.User // nil until identify succeeds
+	user    *explain.User // nil until the user is identified
 	// once is the action's idempotency key. It is the same for all repeats of a click that have the same input.
 	once string
 	// knownHealth is nil until health is called.
@@ -46,49 +44,9 @@ type visit struct {
 	Data any
 }
 
-// newVisit returns a visit whose calls end after timeout; 0: never. Call identify next, and end at last.
-func (h *Handler) newVisit(r *http.Request, timeout time.Duration) (v *visit, end func()) {
-	// Lists of streams and counts of runs take no consistency, but must work without a quorum.
-	v = &visit{ctx: priorwrites.Assume(r.Context()), handler: h, request: r, query: withPlainQuantities(r.URL.Query())}
-	cancel := func() {}
-	if timeout > 0 {
-		v.ctx, cancel = context.WithTimeout(v.ctx, timeout)
-	}
-	return v, func() {
-		cancel()
-		if v.client != nil && h.cfg.Connect != nil {
-			_ = v.client.Close() // never fails
-		}
-	}
-}
-
-// identify finds the request's session, gets the visit's client, and asks the cluster for the user's present rights.
-func (v *visit) identify() error {
-	token, err := v.handler.tokenOf(v.request)
-	if err != nil {
-		return err
-	}
-	return v.identifyBy(token)
-}
-
-// identifyBy is identify for a known token.
-func (v *visit) identifyBy(token string) (err error) {
-	v.token = token
-	cfg := v.handler.cfg
-	switch {
-	case cfg.Private && !equalSecrets(v.token, v.handler.secret):
-		return errNotInvited
-	case cfg.Connect == nil:
-		v.client = cfg.Client
-	default:
-		if v.client, err = cfg.Connect(v.token); err != nil {
-			return err
-		}
-	}
-	ctx, cancel := context.WithTimeout(v.ctx, readTimeout)
-	defer cancel()
-	v.user, err = explain.WhoAmI(ctx, v.client)
-	return err
+// newVisit returns the visit of a request. The caller sets its client and its user.
+func (s *Shared) newVisit(ctx context.Context, r *http.Request) *visit {
+	return &visit{ctx: ctx, shared: s, request: r, query: withPlainQuantities(r.URL.Query())}
 }
 
 // readEvents reads the events that the node has, so that a page also works without a quorum.
@@ -160,4 +118,13 @@ func (v *visit) More(name string, next any) (p paging) {
 func (v *visit) fragment(name string, data any) (template.HTML, error) {
 	html, err := execute(name, data)
 	return template.HTML(html), err
+}
+
+func (v *visit) oneEvent(q client.Query) (e event.Recorded, found bool, err error) {
+	q.Limit = 1
+	r := v.openRead(q)
+	defer r.Close()
+	r.OnWarning(func(string) {}) // callers ask for an event that is left
+	found = r.Next()
+	return r.Event(), found, r.Err()
 }

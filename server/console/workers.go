@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-func init() {
-	addPage(page{Path: "workers", Template: "runs_workers", Section: "runs", Load: loadWorkers})
+func addWorkersPage(catalog *Catalog) {
+	catalog.AddPage(page{Path: "workers", Template: "runs_workers", Section: "runs", Load: loadWorkers})
 }
 
 type workersPage struct {

@@ -14,8 +14,8 @@ type archiveCard struct {
 	Command                  string
 }
 
-// archive returns nil unless the leader answers in time.
-func (v *visit) archive() *archiveCard {
+// loadArchive returns nil unless the leader answers in time.
+func loadArchive(v *visit) *archiveCard {
 	ctx, cancel := context.WithTimeout(v.ctx, healthWithin)
 	defer cancel()
 	status, err := v.client.Archive().Status(ctx, true)

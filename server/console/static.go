@@ -6,16 +6,12 @@ import (
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
-	"fmt"
-	"html/template"
 	"io/fs"
 	"net/http"
-	"path"
-	"strings"
 	"sync"
 )
 
-//go:embed all:templates static
+//go:embed static
 var embedded embed.FS
 
 // staticFile is a file that browsers keep.
@@ -68,27 +64,6 @@ func serveStatic(w http.ResponseWriter, r *http.Request) {
 		body = file.compressed
 	}
 	_, _ = w.Write(body) // a browser that is gone needs no answer
-}
-
-var (
-	parseOnce sync.Once
-	templates *template.Template
-)
-
-// execute renders a file of templates/ by its name with ".html", or a template that such a file defines.
-// The first call parses them all, so that programs which serve no console do not pay for that.
-func execute(name string, data any) (string, error) {
-	parseOnce.Do(func() {
-		templates = template.New("").Funcs(functions)
-		for _, file := range embeddedNames("templates/*.html") {
-			template.Must(templates.New(path.Base(file)).Parse(embeddedText(file)))
-		}
-	})
-	var b strings.Builder
-	if err := templates.ExecuteTemplate(&b, name, data); err != nil {
-		return "", fmt.Errorf("render %s: %w", name, err)
-	}
-	return b.String(), nil
 }
 
 func embeddedNames(pattern string) []string {
