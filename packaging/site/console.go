@@ -10,7 +10,7 @@ import (
 	"github.com/yuin/goldmark/extension"
 )
 
-const consoleFolder = root + "/server/console/incidents"
+const consoleFolder = root + "/server/console/internal/sections/overview/incidents"
 
 func writeConsolePages() error {
 	pages, err := consolePages()

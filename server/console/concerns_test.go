@@ -8,12 +8,13 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server/console/internal/health"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
 // incidentHealth has a dead node, and several alarms about each of some workflows and subscriptions.
-func incidentHealth() health {
+func incidentHealth() health.Report {
 	leader := client.Status{
 		NodeID: "n1.a", LeaderID: "n1.a", Role: "leader", Ready: true,
 		Members: []client.Member{{ServerID: "n1.a", APIURL: "http://n1"}, {ServerID: "n2.b", APIURL: "http://n2"}},
@@ -24,7 +25,7 @@ func incidentHealth() health {
 			"the clock of n1 is 3s ahead",
 		},
 	}
-	h := health{
+	h := health.Report{
 		Nodes: []explain.Node{{URL: "http://n1", Status: leader}, {URL: "http://n2", Err: errors.New("refused")}},
 		Failures: client.Failures{
 			Counts: []workflows.FailureCount{
@@ -44,7 +45,7 @@ func incidentHealth() health {
 		},
 	}
 	h.Alarms = explain.Alarms(h.Nodes)
-	h.Concerns = concernsOf(&h)
+	h.Concerns = health.ConcernsOf(&h)
 	return h
 }
 
@@ -64,14 +65,14 @@ warn audit [{1 dead letter warn}] , 1 alarms`
 	if got := strings.Join(rows, "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	if got, want := incidentHealth().Concerns.find("workflow", "order").Cause, "200 of them: no carrier"; got != want {
+	if got, want := incidentHealth().Concerns.Find("workflow", "order").Cause, "200 of them: no carrier"; got != want {
 		t.Errorf("got the cause %q, want %q", got, want)
 	}
 }
 
 func TestABadgeCountsWhatItsPageCounts(t *testing.T) {
 	t.Parallel()
-	badges := func(h health) (list []string) {
+	badges := func(h health.Report) (list []string) {
 		for _, s := range sections {
 			if b := s.badge(h); b.Text != "" {
 				list = append(list, s.Name+" "+b.Text+" "+b.Tone)
@@ -82,8 +83,8 @@ func TestABadgeCountsWhatItsPageCounts(t *testing.T) {
 	if got, want := fmt.Sprint(badges(incidentHealth())), "[Subscriptions 3 bad Runs 554 bad]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	lacksWorker := health{Alarms: []explain.Alarm{{Kind: "workflow", Name: "order"}}}
-	lacksWorker.Concerns = concernsOf(&lacksWorker)
+	lacksWorker := health.Report{Alarms: []explain.Alarm{{Kind: "workflow", Name: "order"}}}
+	lacksWorker.Concerns = health.ConcernsOf(&lacksWorker)
 	if got, want := fmt.Sprint(badges(lacksWorker)), "[Runs ! bad]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

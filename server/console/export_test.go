@@ -9,4 +9,4 @@ import (
 func ActionNames() []string { return slices.Sorted(maps.Keys(newCatalog(nil).Actions)) }
 
 // ShortenRounds ends each round of a search after one batch of the node.
-func (h *Handler) ShortenRounds() { h.searches.roundTime = 1 }
+func (h *Handler) ShortenRounds() { h.searches.RoundTime = 1 }

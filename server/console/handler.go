@@ -12,7 +12,13 @@ import (
 	"sync/atomic"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/server/console/internal/search"
+	"github.com/edri-io/edri/server/console/internal/show"
+	"github.com/edri-io/edri/server/console/internal/ui"
 )
+
+// Base begins every path of the console.
+const Base = show.Base
 
 // policy lets a page load only the console's own files, and keeps it out of frames.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
@@ -60,8 +66,8 @@ type Handler struct {
 	cfg      Config
 	routes   http.Handler
 	clicks   clicks
-	shared   Shared
-	searches *searches
+	shared   ui.Shared
+	searches *search.Table
 
 	// A private console trades its code for its secret, once.
 	code, secret string
@@ -73,21 +79,21 @@ func New(cfg Config) *Handler {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	h := &Handler{cfg: cfg, code: randomText(), secret: randomText(), searches: newSearches()}
-	h.shared = Shared{Catalog: newCatalog(h.searches)}
+	h := &Handler{cfg: cfg, code: randomText(), secret: randomText(), searches: search.NewTable()}
+	h.shared = ui.Shared{Catalog: newCatalog(h.searches)}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+Base+"static/{version}/{name}", serveStatic)
-	mux.HandleFunc("GET "+Base+"login", h.serveLoginPage)
-	mux.HandleFunc("GET "+Base+"callback", h.serveShell)
-	mux.HandleFunc("POST "+Base+"login", h.login)
-	mux.HandleFunc("POST "+Base+"openid", h.beginOpenID)
-	mux.HandleFunc("POST "+Base+"logout", h.logout)
-	mux.HandleFunc("GET "+Base+"do/{action}", h.serveDialog)
-	mux.HandleFunc("POST "+Base+"ask/{action}", h.serveDialog) // proxies refuse an address with many arguments
-	mux.HandleFunc("POST "+Base+"do/{action}", h.serveAction)
-	mux.HandleFunc("POST "+Base+"command/{action}", h.serveCommand)
-	mux.HandleFunc("GET "+Base+"download/{name}", h.serveDownload)
-	mux.HandleFunc("GET "+Base+"{page...}", h.servePage)
+	mux.HandleFunc("GET "+show.Base+"static/{version}/{name}", serveStatic)
+	mux.HandleFunc("GET "+show.Base+"login", h.serveLoginPage)
+	mux.HandleFunc("GET "+show.Base+"callback", h.serveShell)
+	mux.HandleFunc("POST "+show.Base+"login", h.login)
+	mux.HandleFunc("POST "+show.Base+"openid", h.beginOpenID)
+	mux.HandleFunc("POST "+show.Base+"logout", h.logout)
+	mux.HandleFunc("GET "+show.Base+"do/{action}", h.serveDialog)
+	mux.HandleFunc("POST "+show.Base+"ask/{action}", h.serveDialog) // proxies refuse an address with many arguments
+	mux.HandleFunc("POST "+show.Base+"do/{action}", h.serveAction)
+	mux.HandleFunc("POST "+show.Base+"command/{action}", h.serveCommand)
+	mux.HandleFunc("GET "+show.Base+"download/{name}", h.serveDownload)
+	mux.HandleFunc("GET "+show.Base+"{page...}", h.servePage)
 	h.routes = http.NewCrossOriginProtection().Handler(mux)
 	return h
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/server/console"
+	"github.com/edri-io/edri/server/console/internal/show"
 	"github.com/edri-io/edri/server/servertest"
 )
 
@@ -105,7 +106,7 @@ func (h *harness) as(role string) *harness {
 }
 
 func (h *harness) send(method, path string, form url.Values) reply {
-	r := httptest.NewRequestWithContext(h.t.Context(), method, "http://127.0.0.1:7420"+console.Base+path, strings.NewReader(form.Encode()))
+	r := httptest.NewRequestWithContext(h.t.Context(), method, "http://127.0.0.1:7420"+show.Base+path, strings.NewReader(form.Encode()))
 	r.Header = h.header.Clone()
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	w := httptest.NewRecorder()

@@ -7,6 +7,9 @@ import (
 	"net/http"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server/console/internal/show"
+	"github.com/edri-io/edri/server/console/internal/ui"
+	"github.com/edri-io/edri/server/console/templates"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -44,20 +47,20 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		err = event.Errorf(event.CodeNotFound, "the console has no page %q", r.URL.Path)
 	}
 	if err == nil {
-		v.Data, err = p.Load(v.visit)
+		v.Data, err = p.Load(v.Visit)
 	}
-	if to := redirect(""); errors.As(err, &to) {
+	if to := ui.Redirect(""); errors.As(err, &to) {
 		w.Header().Set("Location", browserAddress(r, string(to)))
 		w.WriteHeader(http.StatusSeeOther)
 		return
 	}
 	if err == nil {
-		main, err = execute(p.Template+".html", v.visit)
+		main, err = templates.Execute(p.Template+".html", v.Visit)
 	}
 	l, status := v.layout(p.Section), http.StatusOK
 	if err != nil {
-		trouble := diagnose(v.visit, err)
-		l.Title, l.Still, status = trouble.Title, false, trouble.status
+		trouble := diagnose(v.Visit, err)
+		l.Title, l.Still, status = trouble.Title, false, trouble.HTTPStatus
 		if status == http.StatusServiceUnavailable {
 			l.Trouble = trouble.Title
 		}
@@ -69,12 +72,12 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 
 func (v *request) layout(section string) layout {
 	l := layout{Title: cmp.Or(v.Title, sectionName(section)), Still: v.Still, Unfinished: v.Unfinished, Menu: v.menu(section)}
-	if v.user != nil {
-		l.User = explain.NamedPrincipal(v.user.Principal, v.user.Person.Name)
+	if v.User != nil {
+		l.User = explain.NamedPrincipal(v.User.Principal, v.User.Person.Name)
 	}
 	l.NoLeader = v.HasNoLeader()
 	if v.handler.cfg.Connect != nil {
-		l.Session, l.Login = v.token != "", v.token == "" && v.user != nil && !v.user.Everything
+		l.Session, l.Login = v.token != "", v.token == "" && v.User != nil && !v.User.Everything
 	}
 	return l
 }
@@ -95,12 +98,12 @@ func (h *Handler) writeLoginPage(w http.ResponseWriter, r *http.Request, status 
 
 func (h *Handler) writeLayout(w http.ResponseWriter, r *http.Request, status int, l layout) {
 	l.Static = relativeBase(r) + "static/" + static().version
-	writeHTML(w, r, status, markHidden(h.render("_layout.html", l)))
+	writeHTML(w, r, status, show.MarkHidden(h.render("_layout.html", l)))
 }
 
 // render is execute for the frame's own templates, whose failure nothing could show.
 func (h *Handler) render(name string, data any) string {
-	html, err := execute(name, data)
+	html, err := templates.Execute(name, data)
 	if err != nil {
 		h.cfg.Logger.Error("the console cannot render a template", "error", err)
 		return template.HTMLEscapeString(err.Error())
@@ -135,7 +138,7 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		w.Header().Set("Content-Disposition", "attachment")
 		w.Header().Set("Content-Type", "application/octet-stream")
-		err = write(v.visit, out)
+		err = write(v.Visit, out)
 	}
 	switch {
 	case err != nil && out.written:

@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+
+	"github.com/edri-io/edri/server/console/internal/show"
 )
 
 // A proxy may serve the console under any path. Pages and actions write their addresses with Base, and
@@ -19,22 +21,22 @@ var basePattern = regexp.MustCompile(`^(/[\w.~%@:+,=-]{1,100}){0,10}/$`)
 func baseOf(r *http.Request) string {
 	base := r.Header.Get(baseHeader)
 	if base == "" {
-		base = strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/") + Base
+		base = strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/") + show.Base
 	}
 	if !basePattern.MatchString(base) {
-		return Base
+		return show.Base
 	}
 	return base
 }
 
 // relativeBase returns the way from a request's address to Base.
 func relativeBase(r *http.Request) string {
-	return "./" + strings.Repeat("../", strings.Count(strings.TrimPrefix(r.URL.EscapedPath(), Base), "/"))
+	return "./" + strings.Repeat("../", strings.Count(strings.TrimPrefix(r.URL.EscapedPath(), show.Base), "/"))
 }
 
 // browserAddress returns an address of the console as the browser must ask for it.
 func browserAddress(r *http.Request, address string) string {
-	rest := strings.TrimPrefix(address, Base)
+	rest := strings.TrimPrefix(address, show.Base)
 	if strings.Contains(r.Header.Get("Accept"), "text/html") { // the browser asks, not the script
 		return relativeBase(r) + rest
 	}
@@ -45,8 +47,8 @@ func browserAddress(r *http.Request, address string) string {
 // since its quotes are escaped.
 func withBrowserLinks(r *http.Request, html string) string {
 	base := baseOf(r)
-	if base == Base {
+	if base == show.Base {
 		return html
 	}
-	return strings.NewReplacer(` href="`+Base, ` href="`+base, ` action="`+Base, ` action="`+base).Replace(html)
+	return strings.NewReplacer(` href="`+show.Base, ` href="`+base, ` action="`+show.Base, ` action="`+base).Replace(html)
 }

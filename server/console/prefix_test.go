@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/server/console"
+	"github.com/edri-io/edri/server/console/internal/show"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -21,8 +21,8 @@ func TestAddressesFollowTheBrowsersPath(t *testing.T) {
 	for _, c := range []struct{ header, value, want string }{
 		{"Edri-Console-Base", "/ops/eu/", "/ops/eu/"},
 		{"X-Forwarded-Prefix", "/edri/", "/edri/console/"},
-		{"Edri-Console-Base", "//elsewhere.example/", console.Base},
-		{"X-Forwarded-Prefix", `/"><b>`, console.Base},
+		{"Edri-Console-Base", "//elsewhere.example/", show.Base},
+		{"X-Forwarded-Prefix", `/"><b>`, show.Base},
 	} {
 		h.header = http.Header{c.header: {c.value}}
 		page := h.get("events")

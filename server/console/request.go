@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/priorwrites"
+	"github.com/edri-io/edri/server/console/internal/ui"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -17,7 +18,7 @@ const (
 
 // request is a visit with its session. Pages and actions get only the visit.
 type request struct {
-	*visit
+	*ui.Visit
 	handler *Handler
 	token   string // of the session; empty: none. identify sets it
 }
@@ -25,22 +26,22 @@ type request struct {
 // begin returns a request whose calls end after timeout; 0: never. Call identify next, and end at last.
 func (h *Handler) begin(r *http.Request, timeout time.Duration) (v *request, end func()) {
 	// Lists of streams and counts of runs take no consistency, but must work without a quorum.
-	v = &request{visit: h.shared.newVisit(priorwrites.Assume(r.Context()), r), handler: h}
+	v = &request{Visit: h.shared.NewVisit(priorwrites.Assume(r.Context()), r), handler: h}
 	cancel := func() {}
 	if timeout > 0 {
-		v.ctx, cancel = context.WithTimeout(v.ctx, timeout)
+		v.Ctx, cancel = context.WithTimeout(v.Ctx, timeout)
 	}
 	return v, func() {
 		cancel()
-		if v.client != nil && h.cfg.Connect != nil {
-			_ = v.client.Close() // never fails
+		if v.Client != nil && h.cfg.Connect != nil {
+			_ = v.Client.Close() // never fails
 		}
 	}
 }
 
 // identify finds the request's session, gets the visit's client, and asks the cluster for the user's present rights.
 func (v *request) identify() error {
-	token, err := v.handler.tokenOf(v.request)
+	token, err := v.handler.tokenOf(v.Request)
 	if err != nil {
 		return err
 	}
@@ -55,14 +56,14 @@ func (v *request) identifyBy(token string) (err error) {
 	case cfg.Private && !equalSecrets(v.token, v.handler.secret):
 		return errNotInvited
 	case cfg.Connect == nil:
-		v.client = cfg.Client
+		v.Client = cfg.Client
 	default:
-		if v.client, err = cfg.Connect(v.token); err != nil {
+		if v.Client, err = cfg.Connect(v.token); err != nil {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(v.ctx, readTimeout)
+	ctx, cancel := context.WithTimeout(v.Ctx, readTimeout)
 	defer cancel()
-	v.user, err = explain.WhoAmI(ctx, v.client)
+	v.User, err = explain.WhoAmI(ctx, v.Client)
 	return err
 }

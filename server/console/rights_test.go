@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/console"
 	"github.com/edri-io/edri/server/console/consoletest"
+	"github.com/edri-io/edri/server/console/internal/show"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/workflows"
 )
@@ -165,8 +166,8 @@ func (h *harness) takeOffer(name string, paths []string) (r reply, steps []strin
 					continue
 				}
 			}
-			for next := console.Base + "do/" + name + "?" + args; next != ""; next = r.Header.Get("Edri-Next") {
-				if r = h.get(strings.TrimPrefix(next, console.Base)); r.Status == http.StatusOK {
+			for next := show.Base + "do/" + name + "?" + args; next != ""; next = r.Header.Get("Edri-Next") {
+				if r = h.get(strings.TrimPrefix(next, show.Base)); r.Status == http.StatusOK {
 					steps = append(steps, formPattern.FindStringSubmatch(r.Body)[1])
 					r = h.confirm(r)
 				}

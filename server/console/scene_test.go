@@ -18,8 +18,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/server/console"
 	"github.com/edri-io/edri/server/console/consoletest"
+	"github.com/edri-io/edri/server/console/internal/show"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/workflows"
 )
@@ -273,7 +273,7 @@ func TestEachRunHasItsOwnPage(t *testing.T) {
 		for _, input := range []string{"9007199254740993", "9223372036854775807"} {
 			started := h.do("runs.start", "type", "w", "id", id, "input", input)
 			h.expect(started, http.StatusOK)
-			path := strings.TrimPrefix(started.Header.Get("Edri-Go"), console.Base)
+			path := strings.TrimPrefix(started.Header.Get("Edri-Go"), show.Base)
 			h.expect(h.get(path), http.StatusOK, "w / "+id, "No worker has version 1", input)
 			h.expect(h.do("runs.terminate", "run", fmt.Sprint(id, "/", h.run(id).Number)), http.StatusOK)
 			pages = append(pages, path)

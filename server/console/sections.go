@@ -4,6 +4,23 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/server/console/internal/health"
+	"github.com/edri-io/edri/server/console/internal/search"
+	"github.com/edri-io/edri/server/console/internal/sections/access"
+	"github.com/edri-io/edri/server/console/internal/sections/events"
+	"github.com/edri-io/edri/server/console/internal/sections/find"
+	"github.com/edri-io/edri/server/console/internal/sections/keys"
+	"github.com/edri-io/edri/server/console/internal/sections/links"
+	"github.com/edri-io/edri/server/console/internal/sections/overview"
+	"github.com/edri-io/edri/server/console/internal/sections/queues"
+	"github.com/edri-io/edri/server/console/internal/sections/runs"
+	"github.com/edri-io/edri/server/console/internal/sections/schedules"
+	"github.com/edri-io/edri/server/console/internal/sections/streams"
+	"github.com/edri-io/edri/server/console/internal/sections/subscriptions"
+	"github.com/edri-io/edri/server/console/internal/sections/tunnels"
+	"github.com/edri-io/edri/server/console/internal/sections/types"
+	"github.com/edri-io/edri/server/console/internal/show"
+	"github.com/edri-io/edri/server/console/internal/ui"
 )
 
 // section is an entry of the navigation.
@@ -50,21 +67,21 @@ type badge struct {
 	Means      string
 }
 
-func (s section) badge(h health) badge {
+func (s section) badge(h health.Report) badge {
 	var n uint64
-	b := badge{Tone: h.Concerns.tone(s.concerns), Means: "to look at"}
+	b := badge{Tone: h.Concerns.Tone(s.concerns), Means: "to look at"}
 	switch s.concerns {
 	case "":
 		return badge{}
 	case "workflow":
-		n, b.Means = unresolvedRuns(h.Failures), "unresolved"
+		n, b.Means = runs.Unresolved(h.Failures), "unresolved"
 	case "subscription":
-		n, b.Means = countIf(rowsOf(h.Subscriptions, h.subscriptionState), subscriptionState.isTroubled), "failing or paused"
+		n, b.Means = countIf(ui.RowsOf(h.Subscriptions, h.Subscription), health.Subscription.IsTroubled), "failing or paused"
 	default:
-		n = countIf(h.Concerns, func(c *concern) bool { return c.Kind == s.concerns })
+		n = countIf(h.Concerns, func(c *health.Concern) bool { return c.Kind == s.concerns })
 	}
 	if n > 0 {
-		b.Text = number(n)
+		b.Text = show.Number(n)
 	} else if b.Tone != "" { // such as a workflow without a worker
 		b.Text, b.Means = "!", "see the overview"
 	}
@@ -82,14 +99,14 @@ func countIf[T any](list []T, holds func(T) bool) (n uint64) {
 
 // menu returns the sections that the user may read. If the rights are unknown, it returns all.
 func (v *request) menu(current string) (entries []entry) {
-	var found health
-	if v.user != nil && v.ctx.Err() == nil {
-		found = v.health()
+	var found health.Report
+	if v.User != nil && v.Ctx.Err() == nil {
+		found = v.Health()
 	}
 	for _, s := range sections {
 		_, exists := v.handler.shared.Catalog.Pages[s.Path]
 		hidden := s.object != "" && !v.MaySome(core.Read, s.object) || s.part != "" && !v.May(core.Read, core.Cluster, s.part)
-		if !exists || hidden && v.user != nil {
+		if !exists || hidden && v.User != nil {
 			continue
 		}
 		entries = append(entries, entry{s, s.Path == current, s.badge(found)})
@@ -98,20 +115,20 @@ func (v *request) menu(current string) (entries []entry) {
 }
 
 // newCatalog returns the pages and actions of all sections.
-func newCatalog(kept *searches) *Catalog {
-	catalog := NewCatalog()
-	addOverview(catalog)
-	addEvents(catalog, kept)
-	addStreams(catalog, kept)
-	addSubscriptions(catalog)
-	addRuns(catalog)
-	addQueues(catalog)
-	addKeys(catalog)
-	addSchedules(catalog)
-	addTypes(catalog)
-	addLinks(catalog)
-	addTunnels(catalog)
-	addAccess(catalog)
-	addFind(catalog)
+func newCatalog(kept *search.Table) *ui.Catalog {
+	catalog := ui.NewCatalog()
+	overview.Add(catalog)
+	events.Add(catalog, kept)
+	streams.Add(catalog, kept)
+	subscriptions.Add(catalog)
+	runs.Add(catalog)
+	queues.Add(catalog)
+	keys.Add(catalog)
+	schedules.Add(catalog)
+	types.Add(catalog)
+	links.Add(catalog)
+	tunnels.Add(catalog)
+	access.Add(catalog)
+	find.Add(catalog)
 	return catalog
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server/console/internal/show"
+	"github.com/edri-io/edri/server/console/internal/ui"
 )
 
 // maxFormBytes leaves room for the largest event, with every byte escaped.
@@ -15,11 +17,11 @@ const maxFormBytes = 4 * event.MaxDataBytes
 
 // action identifies the user, and returns the action that the request names, with its arguments.
 // The form comes last, so that a stranger cannot fill the memory with forms.
-func (v *request) action(w http.ResponseWriter) (action, url.Values, error) {
+func (v *request) action(w http.ResponseWriter) (ui.Action, url.Values, error) {
 	if err := v.identify(); err != nil {
-		return action{}, nil, err
+		return ui.Action{}, nil, err
 	}
-	r := v.request
+	r := v.Request
 	act, found := v.handler.shared.Catalog.Actions[r.PathValue("action")]
 	if !found {
 		return act, nil, event.Errorf(event.CodeNotFound, "the console has no action %q", r.PathValue("action"))
@@ -28,10 +30,10 @@ func (v *request) action(w http.ResponseWriter) (action, url.Values, error) {
 	if err := r.ParseForm(); err != nil {
 		return act, nil, event.Errorf(event.CodeInvalid, "read the form: %v", err)
 	}
-	return act, withPlainQuantities(r.Form), nil
+	return act, ui.WithPlainQuantities(r.Form), nil
 }
 
-func commandOfAction(act action, a url.Values) string {
+func commandOfAction(act ui.Action, a url.Values) string {
 	if act.Command == nil {
 		return ""
 	}
@@ -42,9 +44,9 @@ func (h *Handler) serveDialog(w http.ResponseWriter, r *http.Request) {
 	v, end := h.begin(r, readTimeout)
 	defer end()
 	act, a, err := v.action(w)
-	d := dialog{Title: act.Label}
+	d := ui.Dialog{Title: act.Label}
 	if err == nil && act.Ask != nil {
-		d, err = act.Ask(v.visit, a)
+		d, err = act.Ask(v.Visit, a)
 	}
 	if err != nil {
 		h.writeProblem(w, r, err)
@@ -53,7 +55,7 @@ func (h *Handler) serveDialog(w http.ResponseWriter, r *http.Request) {
 	writeHTML(w, r, http.StatusOK, h.renderDialog(act, d, a))
 }
 
-func (h *Handler) renderDialog(act action, d dialog, a url.Values) string {
+func (h *Handler) renderDialog(act ui.Action, d ui.Dialog, a url.Values) string {
 	// Hidden values travel with the arguments, because an input would change their line ends.
 	for _, f := range d.Fields {
 		if f.Hidden {
@@ -68,12 +70,12 @@ func (h *Handler) renderDialog(act action, d dialog, a url.Values) string {
 		a.Set(f.Name, f.Value)
 	}
 	data := struct {
-		dialog
-		Action             action
+		ui.Dialog
+		Action             ui.Action
 		Arguments, Command string
 	}{d, act, arguments, commandOfAction(act, a)}
 	// The fields' values go back to the cluster, so their control characters stay.
-	return visible(h.render("dialog-head", data)) + h.render("dialog-fields", data) + visible(h.render("dialog-foot", data))
+	return show.Visible(h.render("dialog-head", data)) + h.render("dialog-fields", data) + show.Visible(h.render("dialog-foot", data))
 }
 
 // serveCommand returns an action's command for what the user has typed so far.
@@ -118,31 +120,31 @@ func (h *Handler) serveAction(w http.ResponseWriter, r *http.Request) {
 		h.writeProblem(w, r, err)
 		return
 	}
-	v.once = keyOf(act.Name, a)
+	v.Once = keyOf(act.Name, a)
 	a.Del("once")
-	h.clicks.once(click{v.user.Principal, v.once}, func() answer {
-		done, err := runAction(v.visit, act, a)
+	h.clicks.once(click{v.User.Principal, v.Once}, func() answer {
+		done, err := runAction(v.Visit, act, a)
 		if err != nil {
 			return h.problemAnswer(err)
 		}
 		h.shared.Forget()
 		html := h.render("outcome", struct {
-			outcome
+			ui.Outcome
 			Command string
 		}{done, commandOfAction(act, a)})
-		return answer{http.StatusOK, visible(html), done.Go, done.Next}
+		return answer{http.StatusOK, show.Visible(html), done.Go, done.Next}
 	}).write(w, r)
 }
 
 // runAction checks the confirmation, and acts.
-func runAction(v *visit, act action, a url.Values) (outcome, error) {
+func runAction(v *ui.Visit, act ui.Action, a url.Values) (ui.Outcome, error) {
 	if act.Ask != nil {
 		d, err := act.Ask(v, a)
 		if err != nil {
-			return outcome{}, err
+			return ui.Outcome{}, err
 		}
-		if typed, name := strings.TrimSpace(a.Get("retype")), strings.TrimSpace(d.Retype); typed != name && typed != visible(name) {
-			return outcome{}, event.Errorf(event.CodeInvalid, "type %s to confirm", d.Retype)
+		if typed, name := strings.TrimSpace(a.Get("retype")), strings.TrimSpace(d.Retype); typed != name && typed != show.Visible(name) {
+			return ui.Outcome{}, event.Errorf(event.CodeInvalid, "type %s to confirm", d.Retype)
 		}
 	}
 	return act.Do(v, a)

@@ -6,26 +6,29 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server/console/internal/health"
+	"github.com/edri-io/edri/server/console/internal/show"
+	"github.com/edri-io/edri/server/console/internal/ui"
 )
 
 // diagnose is newProblem for a read. After a timeout it finds out whether the cluster is the cause.
-func diagnose(v *visit, err error) problem {
+func diagnose(v *ui.Visit, err error) show.Problem {
 	e := event.AsError(err)
-	if v.client == nil || e.Code != event.CodeUnavailable && e.Code != event.CodeDeadlineExceeded {
-		return newProblem(err)
+	if v.Client == nil || e.Code != event.CodeUnavailable && e.Code != event.CodeDeadlineExceeded {
+		return show.NewProblem(err)
 	}
 	if strings.Contains(e.Message, "no leader is known") { // a secured node then tells nobody its status
-		return noLeader.about(e)
+		return show.NoLeader.About(e)
 	}
-	ctx, cancel := context.WithTimeout(v.request.Context(), statusTimeout)
+	ctx, cancel := context.WithTimeout(v.Request.Context(), health.StatusTimeout)
 	defer cancel()
-	switch status, statusErr := v.client.Status(ctx); {
+	switch status, statusErr := v.Client.Status(ctx); {
 	case statusErr != nil:
-		return unreachable.about(e)
+		return show.Unreachable.About(e)
 	case status.LeaderID == "":
-		return noLeader.about(e)
+		return show.NoLeader.About(e)
 	}
-	return newProblem(err)
+	return show.NewProblem(err)
 }
 
 // writeProblem answers with a problem that the script puts into a dialog or a form.
@@ -34,6 +37,6 @@ func (h *Handler) writeProblem(w http.ResponseWriter, r *http.Request, err error
 }
 
 func (h *Handler) problemAnswer(err error) answer {
-	p := newProblem(err)
-	return answer{status: p.status, html: visible(h.render("problem", p))}
+	p := show.NewProblem(err)
+	return answer{status: p.HTTPStatus, html: show.Visible(h.render("problem", p))}
 }

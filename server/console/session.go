@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server/console/internal/show"
 )
 
 // A browser sends a hostname's cookies to all its ports. So a program on another port can get the cookie,
@@ -45,7 +46,7 @@ func randomText() string { return rand.Text() + rand.Text() } // 52 characters, 
 
 // Invitation returns the path at which one browser enters a private console. The code stands in the
 // fragment, so a program that only fetches the address does not use it up.
-func (h *Handler) Invitation() string { return Base + "#code=" + h.code }
+func (h *Handler) Invitation() string { return show.Base + "#code=" + h.code }
 
 // cookieName names a ticket's cookie, so that consoles on several ports of a hostname keep their cookies apart.
 func cookieName(ticket string) string {
@@ -158,7 +159,7 @@ func (h *Handler) admit(ctx context.Context, r *http.Request) (token, principal 
 	if err := v.identifyBy(token); err != nil {
 		return "", "", err
 	}
-	return token, v.user.Principal, nil
+	return token, v.User.Principal, nil
 }
 
 // tokenOfLogin returns the token that a person has typed, or that the issuer gives for a code.
