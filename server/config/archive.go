@@ -22,6 +22,7 @@ func (c *Config) OpenArchive() (consensus.ArchiveConfig, error) {
 		MustFinish: c.ArchiveMustFinish}, err
 }
 
+// LogArchiveEndpoint logs which S3 server has the archive, and warns if a restore would use another.
 func (c *Config) LogArchiveEndpoint(logger *slog.Logger) {
 	if endpoint := objects.Endpoint(c.Archive, objects.S3Config{}); endpoint != "" {
 		logger.Info("the archive is in a bucket", "endpoint", endpoint)

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/server/console/internal/ui"
 )
 
-// diagnose is newProblem for a read. After a timeout it finds out whether the cluster is the cause.
+// diagnose is show.NewProblem for a read. After a timeout it finds out whether the cluster is the cause.
 func diagnose(v *ui.Visit, err error) show.Problem {
 	e := event.AsError(err)
 	if v.Client == nil || e.Code != event.CodeUnavailable && e.Code != event.CodeDeadlineExceeded {

@@ -63,6 +63,7 @@ func (c *Concern) rank() int {
 	return 3
 }
 
+// Find returns an object's concern, or nil.
 func (list Concerns) Find(kind, name string) *Concern {
 	if i := slices.IndexFunc(list, func(c *Concern) bool { return c.Kind == kind && c.Name == name }); i >= 0 && name != "" {
 		return list[i]
@@ -134,6 +135,7 @@ func (list *Concerns) addFailures(f client.Failures) {
 	}
 }
 
+// IsFailure reports whether an alarm is about failed runs.
 func IsFailure(a explain.Alarm) bool { return a.Kind == "failure" }
 
 func (c *Concern) describeFailures(f client.Failures) {

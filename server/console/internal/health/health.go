@@ -99,6 +99,7 @@ func (h *Report) readFailures(ctx context.Context, c *client.Client) {
 	}
 }
 
+// WithAlarm makes the status of an object red if its concern is red.
 func (h Report) WithAlarm(kind, name string, s show.Status) show.Status {
 	if c := h.Concerns.Find(kind, name); c != nil && c.Tone == "bad" && s.Tone != "bad" {
 		return show.Status{Text: s.Text + ", alarm", Tone: "bad"}

@@ -13,13 +13,14 @@ type Subscription struct {
 	Error, Sends string
 }
 
-// Subscription is newSubscriptionState with the subscription's alarms.
+// Subscription is StateOf with the subscription's alarms.
 func (h Report) Subscription(s client.SubscriptionInfo) Subscription {
 	row := StateOf(s)
 	row.Status = h.WithAlarm("subscription", s.Name, row.Status)
 	return row
 }
 
+// StateOf puts the state of a subscription into words.
 func StateOf(s client.SubscriptionInfo) Subscription {
 	row := Subscription{s, show.Status{Text: explain.SubscriptionState(s), Tone: "bad"}, explain.SubscriptionError(s), explain.TargetText(s.Target)}
 	switch {
@@ -39,6 +40,7 @@ func StateOf(s client.SubscriptionInfo) Subscription {
 // NeedsCare reports whether the status says that something is wrong.
 func (s Subscription) NeedsCare() bool { return s.Status.Tone == "warn" || s.Status.Tone == "bad" }
 
+// IsTroubled reports whether the subscription has an error or dead letters, or needs care.
 func (s Subscription) IsTroubled() bool {
 	return s.Error != "" || s.Dead > 0 || s.NeedsCare()
 }

@@ -57,7 +57,7 @@ type hitsGroup struct {
 
 func percentOf(part, whole float64) string { return fmt.Sprintf("%.2f%%", 100*part/whole) }
 
-func newHitsChart(v *ui.Visit, t *tally, q client.Query) hitsChart {
+func newHitsChart(v *ui.Visit, t *Tally, q client.Query) hitsChart {
 	c := hitsChart{Timeless: t.timeless, Valueless: t.valueless, Overflows: t.overflows, Overlaps: t.overlaps}
 	links := narrowing{v, t, q}
 	values := slices.SortedFunc(maps.Keys(t.groups), func(a, b groupValue) int {
@@ -86,7 +86,7 @@ func newHitsChart(v *ui.Visit, t *tally, q client.Query) hitsChart {
 	return c
 }
 
-func (c *hitsChart) drawBars(t *tally, drawn []*series, links narrowing) {
+func (c *hitsChart) drawBars(t *Tally, drawn []*series, links narrowing) {
 	w := barWidths[t.width]
 	last := w.bar(t.latest)
 	first := min(w.bar(t.earliest), last+1-minSlots)
@@ -134,7 +134,7 @@ func axisTop(peak int) int {
 // narrowing makes the addresses of searches for one bar or one group.
 type narrowing struct {
 	visit *ui.Visit
-	tally *tally
+	tally *Tally
 	query client.Query
 }
 

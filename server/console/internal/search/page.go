@@ -59,6 +59,7 @@ func indexedPart(q client.Query) client.Query {
 	return q
 }
 
+// LacksIndex reports whether a query has a condition that no index has.
 func LacksIndex(q client.Query) bool { return q != indexedPart(q) }
 
 // NearEnd returns the bound at which a query begins to read.

@@ -18,7 +18,7 @@ const (
 	// followTime is how long each later request may search new events.
 	followTime = 100 * time.Millisecond
 
-	// The first request reads little, so that the page opens at once: listWindow hits, or firstBytes of data.
+	// The first request reads little, so that the page opens at once: ui.ListWindow hits, or firstBytes of data.
 	firstBytes = 4 << 20
 	// readSpan bounds the positions of one read that no index helps. A node need not report progress within it.
 	readSpan = 200_000
@@ -32,7 +32,7 @@ const (
 // if the oldest events come first. New events move last.
 type search struct {
 	query client.Query
-	tally *tally // nil: the search ends when it has a page of hits
+	tally *Tally // nil: the search ends when it has a page of hits
 	lists bool   // it keeps rows
 	rows  []Row
 

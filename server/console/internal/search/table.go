@@ -77,7 +77,7 @@ func (t *Table) get(key string, grouped bool) *keptSearch {
 // Spec says what a search looks for.
 type Spec struct {
 	Query client.Query
-	Tally *tally // nil: the search ends when it has a page of hits
+	Tally *Tally // nil: the search ends when it has a page of hits
 	Lists bool   // it keeps rows
 }
 

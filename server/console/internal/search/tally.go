@@ -71,9 +71,9 @@ type groupValue struct {
 	hash [sha256.Size]byte // of a text that was cut; else zero
 }
 
-// tally counts events by time and by group. The counts of its groups are exact: it keeps the first maxGroups
+// Tally counts events by time and by group. The counts of its groups are exact: it keeps the first maxGroups
 // groups that it meets, and never drops one.
-type tally struct {
+type Tally struct {
 	OwnTime bool   // count by the event's own time, not by its commit
 	groupBy string // "type", "stream", a path, or empty
 	path    *filter.Path
@@ -89,8 +89,9 @@ type tally struct {
 	overlaps  bool // an event has several values
 }
 
-func NewTally(ownTime bool, groupBy string) (*tally, error) {
-	t := &tally{OwnTime: ownTime, groupBy: groupBy, all: series{bars: map[int64]int{}}}
+// NewTally returns an empty tally. groupBy is "type", "stream", a path in the data, or empty.
+func NewTally(ownTime bool, groupBy string) (*Tally, error) {
+	t := &Tally{OwnTime: ownTime, groupBy: groupBy, all: series{bars: map[int64]int{}}}
 	var err error
 	switch {
 	case groupBy == "":
@@ -104,7 +105,7 @@ func NewTally(ownTime bool, groupBy string) (*tally, error) {
 	return t, err
 }
 
-func (t *tally) add(e *event.Recorded) {
+func (t *Tally) add(e *event.Recorded) {
 	at := e.Stamp
 	if t.OwnTime && !e.Time.IsZero() {
 		at = e.Time
@@ -129,7 +130,7 @@ func (t *tally) add(e *event.Recorded) {
 	}
 }
 
-func (t *tally) count(s *series, p event.Position, at time.Time) {
+func (t *Tally) count(s *series, p event.Position, at time.Time) {
 	s.hits++
 	s.last = p
 	s.newest = max(s.newest, p)
@@ -137,7 +138,7 @@ func (t *tally) count(s *series, p event.Position, at time.Time) {
 }
 
 // include widens the bars until at most maxBars of them reach over all times.
-func (t *tally) include(at time.Time) {
+func (t *Tally) include(at time.Time) {
 	if t.earliest.IsZero() || at.Before(t.earliest) {
 		t.earliest = at
 	}
@@ -166,7 +167,7 @@ func (s *series) merge(narrow, wide barWidth) {
 
 // valuesOf returns the values that an event is grouped by. Values that a filter finds equal have one text, and so
 // have all spellings of a time.
-func (t *tally) valuesOf(e *event.Recorded) []string {
+func (t *Tally) valuesOf(e *event.Recorded) []string {
 	switch {
 	case t.groupBy == "type":
 		return []string{e.Type}
@@ -193,7 +194,7 @@ func (t *tally) valuesOf(e *event.Recorded) []string {
 }
 
 // condition returns the filter that selects the group of a path's value. Only the ordering operators compare times.
-func (t *tally) condition(value string) string {
+func (t *Tally) condition(value string) string {
 	if _, isTime := timeOfDay(strings.Trim(value, `"`)); isTime {
 		return t.groupBy + " >= " + value + " and " + t.groupBy + " <= " + value
 	}
@@ -228,7 +229,7 @@ func withSortedKeys(raw []byte) []byte {
 }
 
 // group returns the series of a value, or nil if there is no room for another.
-func (t *tally) group(text string) *series {
+func (t *Tally) group(text string) *series {
 	value := groupValue{text: text}
 	if len(text) > maxGroupBytes {
 		value = groupValue{strings.ToValidUTF8(text[:maxGroupBytes], "") + "…", sha256.Sum256([]byte(text))}

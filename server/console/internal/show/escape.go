@@ -42,7 +42,7 @@ func Visible(text string) string {
 
 var escapePattern = regexp.MustCompile(`\\u[0-9a-f]{4}`)
 
-// plainText is visible for text that is not JSON. It also escapes a backslash that would pass for the start of an escape.
+// plainText is Visible for text that is not JSON. It also escapes a backslash that would pass for the start of an escape.
 func plainText(text string) string {
 	text = escapePattern.ReplaceAllStringFunc(text, func(found string) string {
 		code, _ := strconv.ParseUint(found[2:], 16, 16) // four digits
@@ -54,7 +54,7 @@ func plainText(text string) string {
 	return strings.ReplaceAll(Visible(text), "\r", escapeOf('\r'))
 }
 
-// ShortText is short for templates, which would show a NUL as U+FFFD.
+// ShortText is Short for templates, which would show a NUL as U+FFFD.
 func ShortText(n int, text string) string { return plainText(Short(n, text)) }
 
 // A line still breaks after its \n, so that long texts stay readable.
@@ -65,7 +65,7 @@ func jsonText(text string) string { return Visible(stringEscapes.Replace(text)) 
 
 var takesNoMarkup = regexp.MustCompile(`^<(title|option|textarea|text|tspan)[ >]`)
 
-// MarkHidden is visible for a finished page. It highlights the escapes, so that a name with a hidden
+// MarkHidden is Visible for a finished page. It highlights the escapes, so that a name with a hidden
 // character differs from a name that spells out the escape. Templates have escaped all < and > of the data.
 func MarkHidden(html string) string {
 	if !strings.ContainsFunc(html, isHidden) {

@@ -18,6 +18,7 @@ import (
 // Link returns the address of a page. pairs are the names and values of its parameters.
 func Link(path string, pairs ...any) string { return Address(Base+path, SetPairs(url.Values{}, pairs)) }
 
+// Address joins a path and its parameters.
 func Address(path string, query url.Values) string {
 	if len(query) == 0 {
 		return path
@@ -37,6 +38,7 @@ func SetPairs(values url.Values, pairs []any) url.Values {
 	return values
 }
 
+// TextOf writes any value. It returns "" for nil.
 func TextOf(value any) string {
 	if value == nil {
 		return ""
@@ -76,6 +78,7 @@ func Rounded(f float64) string {
 	return strings.TrimSuffix(strconv.FormatFloat(f, 'f', 1, 64), ".0")
 }
 
+// ByteSize writes a number of bytes in its largest unit.
 func ByteSize(n any) string {
 	size, units := floatOf(n), []string{"B", "KiB", "MiB", "GiB", "TiB"}
 	for size >= 1024 && len(units) > 1 {
@@ -129,6 +132,7 @@ func Short(n int, text string) string {
 // a change finds that change.
 const ExactLayout = "2006-01-02 15:04:05.999999999Z07:00"
 
+// Exact writes a time in UTC with all its digits.
 func Exact(t time.Time) string { return t.UTC().Format(ExactLayout) }
 
 // Ago shows a time relative to now, and the exact time on hover.

@@ -18,6 +18,7 @@ var (
 	mistakeWord   = regexp.MustCompile(`^(?s:[\pL\pN_]+|.)`)
 )
 
+// NewMistake finds the place of an error in a field's text.
 func NewMistake(field, text string, err error) *Mistake {
 	const context = 60 // characters on each side
 	m := &Mistake{Field: field, Message: Short(2000, event.AsError(err).Message)}

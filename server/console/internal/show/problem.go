@@ -71,6 +71,7 @@ func ErrorSentence(message string) string {
 	return message + "."
 }
 
+// NewProblem returns the picture of an error.
 func NewProblem(err error) Problem {
 	e := event.AsError(err)
 	if nobucket.Is(err) {
@@ -83,6 +84,7 @@ func NewProblem(err error) Problem {
 	return p.About(e)
 }
 
+// About adds the details of an error to a picture.
 func (p Problem) About(e *event.Error) Problem {
 	p.Code, p.Message, p.Violations = e.Code, Short(2000, e.Message), e.Violations[:min(len(e.Violations), 20)]
 	return p

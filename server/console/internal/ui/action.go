@@ -55,9 +55,10 @@ type Outcome struct {
 	Text string
 	Go   string // an address to open
 	Data []byte // stays in the dialog, for the user to read
-	Next string // the result of ask: a dialog to open
+	Next string // the result of Ask: a dialog to open
 }
 
+// Rights returns a list of one right.
 func Rights(verb core.Verb, object core.Object, name string) []core.Right {
 	return []core.Right{{Verb: verb, Object: object, Name: name}}
 }
@@ -92,6 +93,7 @@ func (v *Visit) button(label, name, attributes string, pairs []any) template.HTM
 	return v.StyledButton(label, name, attributes, v.Action(name).Main, pairs)
 }
 
+// StyledButton returns the button of an action with more HTML attributes. main gives it the accent colour.
 func (v *Visit) StyledButton(label, name, attributes string, main bool, pairs []any) template.HTML {
 	act, found := v.shared.Catalog.Actions[name]
 	a := url.Values{}

@@ -7,20 +7,20 @@ import (
 // Catalog has all pages, downloads and actions. The sections fill it at the start, and it is only read afterwards.
 type Catalog struct {
 	Pages     map[string]Page     // by path
-	Downloads map[string]download // by name
+	Downloads map[string]Download // by name
 	Actions   map[string]Action   // by name
 }
 
 // NewCatalog returns an empty catalog.
 func NewCatalog() *Catalog {
-	return &Catalog{Pages: map[string]Page{}, Downloads: map[string]download{}, Actions: map[string]Action{}}
+	return &Catalog{Pages: map[string]Page{}, Downloads: map[string]Download{}, Actions: map[string]Action{}}
 }
 
 // AddPage serves a page at its path.
 func (c *Catalog) AddPage(p Page) { c.Pages[p.Path] = p }
 
 // AddDownload serves a file at "download/NAME".
-func (c *Catalog) AddDownload(name string, d download) { c.Downloads[name] = d }
+func (c *Catalog) AddDownload(name string, d Download) { c.Downloads[name] = d }
 
 // AddAction lets buttons name an action.
 func (c *Catalog) AddAction(a Action) { c.Actions[a.Name] = a }
@@ -34,8 +34,8 @@ type Page struct {
 	Load func(*Visit) (any, error)
 }
 
-// download writes a file. It sets the content type, and may take any time.
-type download func(v *Visit, w http.ResponseWriter) error
+// Download writes a file. It sets the content type, and may take any time.
+type Download func(v *Visit, w http.ResponseWriter) error
 
 // Redirect is the error by which Load sends the browser to another address.
 type Redirect string

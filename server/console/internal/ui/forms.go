@@ -80,6 +80,7 @@ func (v *Visit) CommitOnce(op client.Op) (r client.OpResult, repeated bool, _ er
 	return result.Results[1], false, nil
 }
 
+// ParsePosition reads a position, with or without commas.
 func ParsePosition(text string) (event.Position, error) {
 	n, err := strconv.ParseUint(strings.ReplaceAll(text, ",", ""), 10, 64)
 	if err != nil || n == 0 {
@@ -88,6 +89,7 @@ func ParsePosition(text string) (event.Position, error) {
 	return event.Position(n), nil
 }
 
+// ErrorOf drops the value of a call.
 func ErrorOf[T any](_ T, err error) error { return err }
 
 // UnlessHidden returns nil for the errors of events that are deleted, or that the reader may not see.

@@ -37,6 +37,7 @@ type Column[T any] struct {
 	compare func(a, b T) int
 }
 
+// ByValue sorts rows by a value.
 func ByValue[T any, V cmp.Ordered](name string, value func(T) V) Column[T] {
 	return Column[T]{name, func(a, b T) int { return cmp.Compare(value(a), value(b)) }}
 }
@@ -55,7 +56,7 @@ type ListPage[T any] struct {
 
 // ListFrame is what the templates "list-head" and "more" show around the rows.
 type ListFrame struct {
-	paging
+	Paging
 	Noun      string
 	Count     int  // of the window's rows that match
 	Read      int  // all rows of the window
@@ -110,6 +111,7 @@ func (l Listing[T]) filter(v *Visit, rows []T) ([]T, error) {
 	return slices.DeleteFunc(rows, func(row T) bool { return l.Time != nil && !within.Has(l.Time(row)) }), nil
 }
 
+// Sort sorts rows by the column that order names. An unknown name changes nothing.
 func (l Listing[T]) Sort(rows []T, order string) {
 	for _, c := range l.Columns {
 		switch order {
@@ -146,6 +148,7 @@ func (f ListFrame) Column(label, order, class string) template.HTML {
 // TimeRange includes both ends. A zero end is open.
 type TimeRange struct{ Since, Until time.Time }
 
+// TimeRangeOf reads the parameters "since" and "until".
 func TimeRangeOf(query url.Values) (r TimeRange, err error) {
 	if r.Since, err = CommitTime(query.Get("since")); err != nil {
 		return r, err
@@ -154,6 +157,7 @@ func TimeRangeOf(query url.Values) (r TimeRange, err error) {
 	return r, err
 }
 
+// Has reports whether a time is in the range.
 func (r TimeRange) Has(t time.Time) bool {
 	return !t.Before(r.Since) && (r.Until.IsZero() || !t.After(r.Until))
 }

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// A result is kept for memoFactor times as long as it took, so it costs at most 2% of the time.
+	// A result is kept for MemoFactor times as long as it took, so it costs at most 2% of the time.
 	MemoFactor = 50
 	// maxMemos bounds the kept results. When it is reached, all are forgotten.
 	maxMemos = 256
@@ -38,7 +38,7 @@ func Remember[T any](v *Visit, name string, longest time.Duration, load func() (
 	return RememberBy(v, name, MemoFactor, longest, load)
 }
 
-// RememberBy is remember with another factor.
+// RememberBy is Remember with another factor.
 func RememberBy[T any](v *Visit, name string, factor, longest time.Duration, load func() (T, error)) (T, error) {
 	m, key := &v.shared.memos, fmt.Sprintf("%q %#v", name, v.User.Identity)
 	m.mu.Lock()

@@ -34,7 +34,7 @@ type Visit struct {
 	User    *explain.User // nil until the user is identified
 	// Once is the action's idempotency key. It is the same for all repeats of a click that have the same input.
 	Once string
-	// KnownHealth is nil until health is called.
+	// KnownHealth is nil until Health is called.
 	KnownHealth *health.Report
 
 	// Title names the page in the browser's tab.
@@ -103,11 +103,11 @@ func (v *Visit) With(pairs ...any) string {
 	return show.Address(v.Request.URL.Path, show.SetPairs(maps.Clone(v.Params), pairs))
 }
 
-// paging has the addresses of a list's first and next page. An empty one does not exist.
-type paging struct{ First, Next string }
+// Paging has the addresses of a list's first and next page. An empty one does not exist.
+type Paging struct{ First, Next string }
 
 // More returns the data of the template "more". The parameter name holds the list's cursor.
-func (v *Visit) More(name string, next any) (p paging) {
+func (v *Visit) More(name string, next any) (p Paging) {
 	if v.Params.Get(name) != "" {
 		p.First = v.With(name, "")
 	}
@@ -123,6 +123,7 @@ func (v *Visit) Fragment(name string, data any) (template.HTML, error) {
 	return template.HTML(html), err
 }
 
+// OneEvent returns the first event of a query.
 func (v *Visit) OneEvent(q client.Query) (e event.Recorded, found bool, err error) {
 	q.Limit = 1
 	r := v.OpenRead(q)

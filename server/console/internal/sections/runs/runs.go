@@ -55,6 +55,7 @@ type Row struct {
 	Took  time.Duration // so far
 }
 
+// NewRow puts the state of a run into words.
 func NewRow(r client.Run) Row {
 	row := Row{Run: r, State: show.Status{Text: string(r.Status)}, Error: explain.RunError(r), Took: cmp.Or(r.Ended, time.Now()).Sub(r.Started)}
 	for _, s := range runStatuses {
@@ -195,6 +196,7 @@ func (p workflowsPage) listing() ui.Listing[client.WorkflowVersions] {
 	return l
 }
 
+// AttributeFilter returns the filter for the runs whose attribute has a value.
 func AttributeFilter(name string, value any) string {
 	if text, isText := value.(string); isText {
 		return name + " = " + explain.FilterText(text)

@@ -213,6 +213,7 @@ func (ch runChange) changeOne(v *ui.Visit, run client.RunID, note string) error 
 	return ch.do(v.Client, v.Ctx, run, note)
 }
 
+// Link returns the address of a run's page.
 func Link(run client.RunID) string { return show.Link("run", "id", run.ID, "number", run.Number) }
 
 func askStart(v *ui.Visit, a url.Values) (ui.Dialog, error) {

@@ -20,7 +20,7 @@ import (
 // that still match. If the dialog could not count all, another dialog follows for the rest.
 
 const (
-	// A dialog counts at most runsCounted runs, and begins no new page after countTime.
+	// A dialog counts at most runsCounted runs, and begins no new page after ui.CountTime.
 	runsCounted = 10000
 	runsInPage  = 1000
 	// batchTime is for how long a change begins new pages. The next dialog then asks about the remaining runs.

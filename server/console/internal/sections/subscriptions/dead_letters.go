@@ -71,7 +71,7 @@ type deadCounts struct {
 	cut    bool
 }
 
-// countDeadLetters counts the groups, as far as countTime allows.
+// countDeadLetters counts the groups, as far as ui.CountTime allows.
 func countDeadLetters(v *ui.Visit, name string, within ui.TimeRange) (c deadCounts, _ error) {
 	places, began := map[string]int{}, time.Now()
 	for d, err := range v.Client.DeadLetters(v.Ctx, name, client.Linearizable) {

@@ -31,7 +31,7 @@ func chosenDead(a url.Values) (func(client.DeadLetter) bool, error) {
 	}, err
 }
 
-// askAllDead counts the dead letters of a subscription or a group for a dialog, as far as countTime allows.
+// askAllDead counts the dead letters of a subscription or a group for a dialog, as far as ui.CountTime allows.
 func askAllDead(v *ui.Visit, a url.Values, verb string, d *ui.Dialog) error {
 	isChosen, err := chosenDead(a)
 	if err != nil || v.Confirms() {

@@ -1,0 +1,2 @@
+// Package links is the console's section for links to other clusters.
+package links

@@ -1,0 +1,2 @@
+// Package queues is the console's section for queues and their limits.
+package queues

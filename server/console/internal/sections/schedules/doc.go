@@ -1,0 +1,2 @@
+// Package schedules is the console's section for schedules and backfills.
+package schedules

@@ -1,0 +1,2 @@
+// Package streams is the console's section for streams and their purges.
+package streams

@@ -1,0 +1,2 @@
+// Package subscriptions is the console's section for subscriptions and dead letters.
+package subscriptions

@@ -1,0 +1,2 @@
+// Package tunnels is the console's section for tunnels.
+package tunnels

@@ -1,0 +1,2 @@
+// Package types is the console's section for event types.
+package types
