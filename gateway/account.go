@@ -22,12 +22,12 @@ import (
 var secretFields = []string{"password", "old", "confirm"}
 
 // accounts returns the site's accounts as the client uses them.
-func (x *exchange) accounts() accounts.Store {
-	a := x.site.Accounts
-	s := accounts.Store{Client: x.client, Bucket: a.Bucket, Lasts: a.Lasts, Limiter: x.logins}
-	cookie, err := x.r.Cookie(sitedef.HostOnly + a.Cookie())
-	if err != nil && !headers.IsSecure(x.r) {
-		cookie, err = x.r.Cookie(a.Cookie())
+func (in *incoming) accounts() accounts.Store {
+	a := in.site.Accounts
+	s := accounts.Store{Client: in.client, Bucket: a.Bucket, Lasts: a.Lasts, Limiter: in.logins}
+	cookie, err := in.r.Cookie(sitedef.HostOnly + a.Cookie())
+	if err != nil && !headers.IsSecure(in.r) {
+		cookie, err = in.r.Cookie(a.Cookie())
 	}
 	if err == nil {
 		s.Token = cookie.Value
@@ -36,15 +36,15 @@ func (x *exchange) accounts() accounts.Store {
 }
 
 // hasLogin reports whether the client is logged in to the site's accounts.
-func (x *exchange) hasLogin() bool { return x.site.Accounts != nil && x.user != nil }
+func (in *incoming) hasLogin() bool { return in.site.Accounts != nil && in.user != nil }
 
 // identify sets the user if the client has a session.
-func (x *exchange) identify() error {
-	store := x.accounts()
+func (in *incoming) identify() error {
+	store := in.accounts()
 	if store.Token == "" {
 		return nil
 	}
-	name, data, err := store.Identify(x.context())
+	name, data, err := store.Identify(in.context())
 	if errors.Is(err, accounts.ErrNoSession) {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (x *exchange) identify() error {
 		return fmt.Errorf("the key %s%s of the bucket %s must be a JSON object", accounts.Users, name, store.Bucket)
 	}
 	fields["user"] = eventdata.JSON(name)
-	x.user = &User{name, fields}
+	in.user = &User{name, fields}
 	return nil
 }
 
@@ -76,7 +76,7 @@ func (x *exchange) passAccount(open bool) (passed bool, err error) {
 	if next := x.r.URL.RequestURI(); headers.IsRead(x.r) && next != "/" {
 		page = withQuery(page, url.Values{"next": {next}})
 	}
-	x.varyByAccept()
+	x.out().varyByAccept()
 	x.w.Header()["Cache-Control"] = headers.NoStore
 	x.w.Header().Set("Location", x.prefix+page)
 	x.w.WriteHeader(http.StatusSeeOther)
@@ -113,7 +113,7 @@ func (x *exchange) serveAccount(rt *sitedef.Route, wrong eventdata.Invalid) erro
 	if token != "" || rt.Account == sitedef.LogOut {
 		x.setSession(token)
 	}
-	x.noteWrite()
+	x.out().noteWrite()
 	x.w.Header()["Cache-Control"] = headers.NoStore
 	status := http.StatusNoContent
 	if rt.Then != nil && x.goOn(rt, eventdata.Fields{"name": {Value: eventdata.JSON(form.Name)}}) {
@@ -203,12 +203,12 @@ func (x *exchange) setSession(token string) {
 
 // ownTarget returns a client's URL if it is a path of this site with a GET route. Any other URL would
 // let a link to the login lead to a stranger's page.
-func (x *exchange) ownTarget(target string) (string, bool) {
+func (in *incoming) ownTarget(target string) (string, bool) {
 	u, err := url.Parse(target)
 	if err != nil || !strings.HasPrefix(target, "/") || strings.HasPrefix(target, "//") ||
 		strings.Contains(u.Path, "//") || strings.Contains(u.Path, `\`) || hasDots(u.Path) {
 		return "", false
 	}
-	_, pattern := x.mux.Handler(&http.Request{Method: http.MethodGet, URL: u})
+	_, pattern := in.mux.Handler(&http.Request{Method: http.MethodGet, URL: u})
 	return u.RequestURI(), pattern != anyPattern
 }

@@ -41,7 +41,7 @@ func (x *exchange) watchLogin(rt *sitedef.Route) (stop func(), err error) {
 		x.w = keptConnection{x.w}
 	}
 	var watcher sync.WaitGroup
-	first := &exchange{served: x.served, r: x.r, user: x.user} // x belongs to the request's goroutine
+	first := &incoming{served: x.served, r: x.r, user: x.user} // x belongs to the request's goroutine
 	watcher.Go(func() { end(first.awaitLoginEnd(rt, changed)) })
 	return func() {
 		end(nil)
@@ -52,21 +52,21 @@ func (x *exchange) watchLogin(rt *sitedef.Route) (stop func(), err error) {
 
 // awaitLoginEnd checks the login until it has ended, or the request has. The first check finds a logout
 // that came before the watch began. The timer is for a gateway whose role may not read the bucket's stream.
-func (x *exchange) awaitLoginEnd(rt *sitedef.Route, changed <-chan struct{}) error {
+func (in *incoming) awaitLoginEnd(rt *sitedef.Route, changed <-chan struct{}) error {
 	for {
-		again, pause := &exchange{served: x.served, r: x.r}, x.recheckInterval
+		again, pause := &incoming{served: in.served, r: in.r}, in.recheckInterval
 		err := again.identify()
-		again.end()
+		again.stopTimer()
 		switch {
 		case err != nil && problems.Of(err).MayPass():
 			pause = loginRetryPause
-		case again.user == nil || !bytes.Equal(encodedOwn(rt, again), encodedOwn(rt, x)):
+		case again.user == nil || !bytes.Equal(encodedOwn(rt, again), encodedOwn(rt, in)):
 			return errLoginEnded
 		}
 		select {
 		case <-changed:
 		case <-time.After(pause):
-		case <-x.r.Context().Done():
+		case <-in.r.Context().Done():
 			return nil
 		}
 	}

@@ -1,9 +1,7 @@
 package gateway
 
 import (
-	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -25,7 +23,7 @@ func (x *exchange) answer(rt *sitedef.Route, a *event.Recorded) error {
 		return err
 	}
 	if rt.Page != nil && headers.PrefersHTML(x.r) && reply.status < http.StatusMultipleChoices {
-		x.setHeaders(reply)
+		x.out().setHeaders(reply)
 		return x.show(rt, max(reply.status, http.StatusOK), map[string]any{"Answer": valueOf(a.DataContentType, a.Data)})
 	}
 	if rt.Then != nil && reply.status == 0 && x.goOn(rt, eventdata.FieldsOf(a.Data)) {
@@ -34,7 +32,7 @@ func (x *exchange) answer(rt *sitedef.Route, a *event.Recorded) error {
 	if reply.status < http.StatusMultipleChoices {
 		x.noteAnswered()
 	}
-	x.sendReply(reply)
+	x.out().sendReply(reply)
 	return nil
 }
 
@@ -56,57 +54,9 @@ func (x *exchange) goOn(rt *sitedef.Route, answer eventdata.Fields) bool {
 		x.logger.Error("no redirect: a field that then needs is missing or invalid", "request", x.id, "then", rt.Then.Text, "error", err)
 		return false
 	}
-	x.w.Header().Set("Location", x.locate(at))
+	x.w.Header().Set("Location", x.out().locate(at))
 	x.leaveMessage(rt, answer)
 	return true
-}
-
-func (x *exchange) setHeaders(reply reply) {
-	h := x.w.Header()
-	for name, values := range reply.header {
-		switch name {
-		case "Vary": // the gateway's own values must stay
-			h[name] = append(h[name], values...)
-			continue
-		case "Location":
-			h.Set(name, x.locate(values[0]))
-		default:
-			h.Set(name, values[0])
-		}
-		if len(h[headers.Expose]) > 0 {
-			h.Add(headers.Expose, name)
-		}
-	}
-	x.setCookies(reply.cookies)
-}
-
-// setProblemHeaders sets the headers and cookies that came with a handler's problem, if err is one.
-func (x *exchange) setProblemHeaders(err error) {
-	if answered, ok := errors.AsType[*client.Problem](err); ok {
-		reply, _ := replyOf(&answered.Response) // the problem matters more than a mistake in its headers
-		x.setHeaders(reply)
-	}
-}
-
-// sendReply sends a handler's reply as it is.
-func (x *exchange) sendReply(reply reply) {
-	h := x.w.Header()
-	h["Cache-Control"] = headers.NoStore
-	if !reply.isEmpty {
-		h["Content-Type"] = headers.TypeJSON
-		if reply.contentType != "" && reply.contentType != headers.ContentJSON {
-			h.Set("Content-Type", reply.contentType)
-		}
-	}
-	x.setHeaders(reply)
-	status := cmp.Or(reply.status, http.StatusOK)
-	if status == http.StatusOK && reply.isEmpty {
-		status = http.StatusNoContent
-	}
-	headers.WriteStatus(x.w, status)
-	if status != http.StatusNoContent && status != http.StatusNotModified {
-		_, _ = x.w.Write(reply.body) // fails only if the client has left
-	}
 }
 
 // reply is a handler's response in the terms of HTTP. Routes, guards and with all read a response as a reply.

@@ -37,7 +37,9 @@ func ticketOf(rt *sitedef.Route, id string) string {
 	return hex.EncodeToString(digestOf(rt.Pattern(), id))
 }
 
-func (x *exchange) userDigest(id string) string { return hex.EncodeToString(digestOf(id, x.user.id())) }
+func (in *incoming) userDigest(id string) string {
+	return hex.EncodeToString(digestOf(id, in.user.id()))
+}
 
 // requestLater makes a request whose answer may come late.
 func (x *exchange) requestLater(rt *sitedef.Route, stream string, e event.Event) error {
@@ -55,7 +57,7 @@ func (x *exchange) requestLater(rt *sitedef.Route, stream string, e event.Event)
 		return err
 	}
 	if x.once != nil { // the request may be an earlier one
-		made, err := x.storedRequest(position)
+		made, err := x.stored().get(x.context(), position)
 		if err != nil {
 			return err
 		}
@@ -67,9 +69,14 @@ func (x *exchange) requestLater(rt *sitedef.Route, stream string, e event.Event)
 	return x.await(rt, position, e.ID, rt.Wait)
 }
 
-// storedRequest reads a request that the gateway has stored.
-func (x *exchange) storedRequest(position event.Position) (event.Recorded, error) {
-	made, err := x.client.Get(x.context(), position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
+// storedRequests finds the requests that a gateway has stored, and their answers.
+type storedRequests struct{ client *client.Client }
+
+func (x *exchange) stored() storedRequests { return storedRequests{x.client} }
+
+// get reads a request that the gateway has stored.
+func (s storedRequests) get(ctx context.Context, position event.Position) (event.Recorded, error) {
+	made, err := s.client.Get(ctx, position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
 	if event.CodeOf(err) == event.CodeNotFound { // 404 would tell the client that nothing has happened
 		err = event.Errorf(event.CodeOutcomeUnknown, "request %d is stored, but a route with wait needs the permission read on its stream: %v", position, err)
 	}
@@ -80,12 +87,12 @@ func (x *exchange) storedRequest(position event.Position) (event.Recorded, error
 func (x *exchange) await(rt *sitedef.Route, position event.Position, id string, wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(x.context(), wait)
 	defer cancel()
-	answer, err := x.attach(ctx, position)
+	answer, err := x.stored().attach(ctx, position)
 	if answer.Position != 0 {
 		x.endLateOffer(position)
 	}
 	switch {
-	case answer.Position != 0 && x.isReplaced(position, id):
+	case answer.Position != 0 && x.stored().isReplaced(x.context(), position, id):
 		return errNoAnswer
 	case err == nil:
 		return x.answer(rt, &answer)
@@ -93,7 +100,7 @@ func (x *exchange) await(rt *sitedef.Route, position event.Position, id string, 
 		return err
 	}
 	if x.once == nil { // the client's polls read the request
-		if _, err := x.storedRequest(position); err != nil {
+		if _, err := x.stored().get(x.context(), position); err != nil {
 			return err
 		}
 	}
@@ -114,21 +121,21 @@ func (x *exchange) await(rt *sitedef.Route, position event.Position, id string, 
 
 // attach waits for the request that has a position now. A restored cluster wants its epoch if another
 // principal has sent it, such as another gateway.
-func (x *exchange) attach(ctx context.Context, position event.Position) (event.Recorded, error) {
-	answer, err := x.client.Attach(ctx, position)
+func (s storedRequests) attach(ctx context.Context, position event.Position) (event.Recorded, error) {
+	answer, err := s.client.Attach(ctx, position)
 	if event.CodeOf(err) != event.CodeEpochChanged {
 		return answer, err
 	}
-	epoch, err := x.client.Epoch(ctx)
+	epoch, err := s.client.Epoch(ctx)
 	if err != nil {
 		return answer, err
 	}
-	return x.client.AttachID(ctx, client.RequestID{Position: position, Epoch: epoch})
+	return s.client.AttachID(ctx, client.RequestID{Position: position, Epoch: epoch})
 }
 
 // isReplaced reports whether a restore has given the position of a request to another event.
-func (x *exchange) isReplaced(position event.Position, id string) bool {
-	e, err := x.client.Get(x.context(), position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
+func (s storedRequests) isReplaced(ctx context.Context, position event.Position, id string) bool {
+	e, err := s.client.Get(ctx, position, client.ReadOptions{Consistency: client.AllowStale, MinPosition: position})
 	return err == nil && e.ID != id
 }
 
@@ -136,7 +143,7 @@ var errNoAnswer = event.Errorf(event.CodeNotFound, "there is no such request")
 
 // later answers a request that the same user made before.
 func (x *exchange) later() error {
-	x.varyByAccept()
+	x.out().varyByAccept()
 	position, err := strconv.ParseUint(x.r.PathValue("position"), 10, 64)
 	if err != nil || position == 0 {
 		return errNoAnswer
@@ -162,7 +169,7 @@ func (x *exchange) later() error {
 	}
 	x.route, x.fields = rt, rt.OwnFields(x.r, x.user.allFields())
 	maps.Copy(x.fields, eventdata.FieldsOf(e.Data))
-	x.noteWrite() // the handler writes with its response, long after the first cookie
+	x.out().noteWrite() // the handler writes with its response, long after the first cookie
 	wait := rt.Wait
 	if o, err := x.client.RequestOutcome(x.context(), e.Position); err == nil && o.State != client.RequestOpen {
 		wait = limits.AnswerTime // the route's wait may be too short even to fetch the answer

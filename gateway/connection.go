@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"log/slog"
 	"net/http"
 	"strings"
 	"sync"
@@ -132,24 +133,32 @@ func (x *exchange) admitAgain(ctx context.Context, rt *sitedef.Route) error {
 	switch passed, err := again.pass(rt.Open, rt.Allow); {
 	case err != nil && problems.Of(err).Status >= http.StatusInternalServerError:
 		return event.Errorf(event.CodeUnavailable, "ask the guard: %v", err)
-	case !passed || again.user.id() != x.user.id() || !bytes.Equal(encodedOwn(rt, again), encodedOwn(rt, x)):
+	case !passed || again.user.id() != x.user.id() || !bytes.Equal(encodedOwn(rt, &again.incoming), encodedOwn(rt, &x.incoming)):
 		return errNotAdmitted
 	}
 	return nil
 }
 
 // encodedOwn returns the values that the route takes from the user.
-func encodedOwn(rt *sitedef.Route, x *exchange) []byte {
+func encodedOwn(rt *sitedef.Route, in *incoming) []byte {
 	var b []byte
 	for _, s := range rt.From {
-		f, _ := s.Of(x.r, x.user.allFields())
+		f, _ := s.Of(in.r, in.user.allFields())
 		b = appendSized(b, f.Value)
 	}
 	return b
 }
 
+// connectionLog reports the end of a socket or tunnel to the client, and logs the site's own faults.
+type connectionLog struct {
+	logger         *slog.Logger
+	request, route string
+}
+
+func (x *exchange) log() connectionLog { return connectionLog{x.logger, x.id, x.r.Pattern} }
+
 // closeSocket tells a client why its WebSocket ends.
-func (x *exchange) closeSocket(conn *ws.Conn, cause error) {
+func (l connectionLog) closeSocket(conn *ws.Conn, cause error) {
 	var own closing
 	switch p := problems.Of(cause); {
 	case errors.As(cause, &own):
@@ -157,7 +166,7 @@ func (x *exchange) closeSocket(conn *ws.Conn, cause error) {
 	case errors.Is(cause, errStopping), errors.Is(cause, errNewRules):
 		conn.Close(ws.Restart, event.AsError(cause).Message)
 	case p.Status == http.StatusInternalServerError:
-		x.logger.Error("socket failed", "request", x.id, "route", x.r.Pattern, "error", cause)
+		l.logger.Error("socket failed", "request", l.request, "route", l.route, "error", cause)
 		conn.Close(ws.Failed, p.Title)
 	case p.MayPass():
 		conn.Close(ws.TryLater, p.Title)

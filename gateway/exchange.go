@@ -5,25 +5,30 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
-	"slices"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway/internal/eventdata"
 	"github.com/edri-io/edri/gateway/internal/headers"
-	"github.com/edri-io/edri/gateway/internal/limits"
 	"github.com/edri-io/edri/gateway/internal/problems"
 	"github.com/edri-io/edri/gateway/internal/receive"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
 )
 
 // exchange is a client's request and its answer. It belongs to one goroutine.
+//
+// Work that needs only a part of it has a type of its own:
+//
+//	incoming          the request and its user, without a way to answer
+//	dataReader        reads the data under with
+//	pageMaker         renders pages
+//	responder         writes headers, cookies and replies, and knows neither the request nor the cluster
+//	refusalWording    words the reasons for a refusal
+//	storedRequests    finds the requests whose answers come late
+//	connectionLog     reports why a socket or tunnel has ended
+//	webhookReceiver   checks and stores a webhook
 type exchange struct {
-	*served
+	incoming
 	w      http.ResponseWriter
-	r      *http.Request
-	id     string
-	prefix string         // see prefixOf
-	user   *User          // nil: anonymous
 	route  *sitedef.Route // nil: not known yet, or there is none
 	fields eventdata.Fields
 	once   *client.Once    // nil: the client sent no idempotency key
@@ -32,37 +37,23 @@ type exchange struct {
 	showsMessage bool
 	// uncached: the guard must be asked, even if its answer is known.
 	uncached bool
-
-	ctx    context.Context // see context
-	cancel context.CancelFunc
 }
 
 func (s *served) newExchange(w http.ResponseWriter, r *http.Request) *exchange {
 	return &exchange{served: s, w: w, r: r, id: w.Header().Get(headers.RequestID), prefix: prefixOf(r)}
 }
 
-// context returns the context for calls to the cluster. It ends limits.AnswerTime after its first use, or
-// when the client leaves. Answers from memory never call it, and so need no timer.
-func (x *exchange) context() context.Context {
-	if x.ctx == nil {
-		x.ctx, x.cancel = context.WithTimeout(x.r.Context(), limits.AnswerTime)
-	}
-	return x.ctx
-}
-
 // end releases the context and the spool.
 func (x *exchange) end() {
 	x.upload.Close()
-	if x.cancel != nil {
-		x.cancel()
-	}
+	x.stopTimer()
 }
 
 // fail answers with an error. It logs the details that clients must not see, except in development mode.
 func (x *exchange) fail(err error) {
 	p := problems.Of(err)
 	if rt := x.routeOf(x.r); rt != nil && rt.Webhook != nil {
-		x.noteRefusedWebhook(rt, p.Status, err)
+		x.webhooks().noteRefusal(rt, p.Status, err)
 	} else if p.Status >= http.StatusInternalServerError && !errors.Is(x.r.Context().Err(), context.Canceled) { // else the client has left
 		level := slog.LevelWarn
 		if p.Status == http.StatusInternalServerError {
@@ -70,7 +61,7 @@ func (x *exchange) fail(err error) {
 		}
 		x.logger.Log(x.r.Context(), level, "request failed", "request", x.id, "route", x.r.Pattern, "status", p.Status, "error", err)
 	}
-	x.varyByAccept()
+	x.out().varyByAccept()
 	if x.comesBack(p.Status) {
 		return
 	}
@@ -80,25 +71,10 @@ func (x *exchange) fail(err error) {
 			x.w.Header().Set("Refresh", "1") // until the developer has mended the site
 		}
 	}
-	x.setProblemHeaders(err)
+	x.out().setProblemHeaders(err)
 	if headers.PrefersHTML(x.r) {
 		x.showProblem(p, err)
 		return
 	}
 	p.Write(x.w, false)
-}
-
-// varyByAccept tells caches that the answer depends on the header Accept.
-func (x *exchange) varyByAccept() {
-	if h := x.w.Header(); !slices.Contains(h["Vary"], "Accept") {
-		h["Vary"] = append(h["Vary"], "Accept")
-	}
-}
-
-// restartTimer gives the next calls to the cluster a full limits.AnswerTime.
-func (x *exchange) restartTimer() {
-	if x.cancel != nil {
-		x.cancel()
-	}
-	x.ctx, x.cancel = nil, nil
 }

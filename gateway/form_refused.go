@@ -34,47 +34,47 @@ func (x *exchange) showForm(of *sitedef.Route, err error) error {
 		return err
 	}
 	given := x.givenTo(of)
-	script, failed := x.scriptForRefused(of, given)
+	script, failed := x.maker().scriptForRefused(of, given)
 	if failed != nil {
 		return failed
 	}
-	dot, failed := x.dot(of, given)
+	dot, failed := x.maker().dot(of, given)
 	if failed != nil {
 		if problems.Of(failed).Status < 500 {
 			return err // the page needs the fields that are wrong
 		}
 		return failed
 	}
-	general, byField := x.reasonsOf(p, err)
+	general, byField := x.wording().reasonsOf(p, err)
 	if event.CodeOf(err) == event.CodeIDConflict { // after the back button; the new page has a new key
 		general = []string{"This form was sent before, with other data. If you want both, send it again."}
 	}
-	html, failed := x.renderRefused(of.Page, dot, general, byField)
+	html, failed := x.maker().renderRefused(of.Page, dot, general, byField)
 	if failed != nil {
 		return failed
 	}
 	if of.IsLive() {
 		html = pinBlocks(html, of, dot, given)
 	}
-	x.setProblemHeaders(err)
+	x.out().setProblemHeaders(err)
 	x.sendPage(newRendered(bytes.Replace(html, []byte(scriptMark), []byte(script), 1)), p.Status)
 	return nil
 }
 
 // scriptForRefused is scriptFor for the page of a refused form. The browser has that page from the URL
 // of the form's action. So the script gets the page's own URL, for its blocks and to load it again.
-func (x *exchange) scriptForRefused(of *sitedef.Route, given eventdata.Fields) (template.HTML, error) {
+func (m pageMaker) scriptForRefused(of *sitedef.Route, given eventdata.Fields) (template.HTML, error) {
 	if !of.IsLive() {
-		return x.scriptFor(of)
+		return m.scriptFor(of)
 	}
-	hub, err := x.following()
+	hub, err := m.following()
 	if err != nil {
 		return "", err
 	}
-	at, err := hub.Now(x.context())
-	url := withQuery(x.prefix+of.PathOf(given), of.QueryOf(given, false))
-	tag := string(live.ScriptTag(x.prefix+scriptPath, url, at))
-	return template.HTML(strings.Replace(tag, " data-last=", " data-refused data-last=", 1)) + x.tunnelScriptTag(), err
+	at, err := hub.Now(m.context())
+	url := withQuery(m.prefix+of.PathOf(given), of.QueryOf(given, false))
+	tag := string(live.ScriptTag(m.prefix+scriptPath, url, at))
+	return template.HTML(strings.Replace(tag, " data-last=", " data-refused data-last=", 1)) + m.tunnelScriptTag(), err
 }
 
 // pinBlocks ends the updates of the live blocks that show the form's input or its errors. An update would
@@ -102,10 +102,10 @@ func pinBlocks(html []byte, of *sitedef.Route, dot map[string]any, given eventda
 // the page does not show join .Problem. If the page does not show that either, it gets a paragraph.
 //
 // A page shows a reason if it looks different without it. So a page may also show a text of its own.
-func (x *exchange) renderRefused(p *templates.Page, dot map[string]any, general []string, wrong map[string]reasons.Reason) ([]byte, error) {
+func (m pageMaker) renderRefused(p *templates.Page, dot map[string]any, general []string, wrong map[string]reasons.Reason) ([]byte, error) {
 	render := func(problem string, texts map[string]string) ([]byte, error) {
 		dot["Problem"], dot["Errors"] = problem, texts
-		return x.render(p, dot)
+		return m.render(p, dot)
 	}
 	try := func(texts map[string]string) []byte {
 		html, _ := render("", texts) // only the page that is sent must work
@@ -128,21 +128,30 @@ func (x *exchange) renderRefused(p *templates.Page, dot map[string]any, general 
 	return html, err
 }
 
+// refusalWording words the reasons for a refusal, with the site's own texts if it has any.
+type refusalWording struct {
+	fields eventdata.Fields
+	route  *sitedef.Route // may be nil
+	site   *sitedef.Site
+}
+
+func (x *exchange) wording() refusalWording { return refusalWording{x.fields, x.route, x.site} }
+
 // reasonFor words the gateway's reason for a visitor.
-func (x *exchange) reasonFor(field, given string) reasons.Reason {
-	if texts := x.fields[field].Texts; len(texts) == 1 && strings.TrimSpace(texts[0]) == "" && given != "is unknown" {
+func (w refusalWording) reasonFor(field, given string) reasons.Reason {
+	if texts := w.fields[field].Texts; len(texts) == 1 && strings.TrimSpace(texts[0]) == "" && given != "is unknown" {
 		given = reasons.Empty
 	}
 	var ofRoute reasons.Custom
-	if x.route != nil {
-		ofRoute = x.route.Reasons
+	if w.route != nil {
+		ofRoute = w.route.Reasons
 	}
-	return reasons.Reword(field, given, ofRoute, x.site.Reasons)
+	return reasons.Reword(field, given, ofRoute, w.site.Reasons)
 }
 
 // reasonsOf returns the reasons for refusing the whole form, and the first reason for each field. A
 // handler's reasons stay as they are.
-func (x *exchange) reasonsOf(p problems.Problem, err error) (general []string, byField map[string]reasons.Reason) {
+func (w refusalWording) reasonsOf(p problems.Problem, err error) (general []string, byField map[string]reasons.Reason) {
 	answered := errors.As(err, new(*client.Problem))
 	switch {
 	case len(p.Errors) == 0:
@@ -154,7 +163,7 @@ func (x *exchange) reasonsOf(p problems.Problem, err error) (general []string, b
 	for _, wrong := range p.Errors {
 		name, why := eventdata.FieldAt(wrong.Pointer), reasons.Reason{Text: cmp.Or(wrong.Detail, p.Title)}
 		if !answered {
-			why = x.reasonFor(name, why.Text)
+			why = w.reasonFor(name, why.Text)
 		}
 		if name == "" {
 			general = append(general, why.Text)

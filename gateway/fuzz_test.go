@@ -163,7 +163,7 @@ func FuzzResponses(f *testing.F) {
 			t.Errorf("a problem has the status %d", p.Status)
 		}
 		w := httptest.NewRecorder()
-		if err := (&exchange{w: w}).answer(&sitedef.Route{}, a); err == nil && (w.Code < 200 || w.Code > 599 || w.Header().Get(headers.RequestID) != "") {
+		if err := (&exchange{served: &served{}, w: w}).answer(&sitedef.Route{}, a); err == nil && (w.Code < 200 || w.Code > 599 || w.Header().Get(headers.RequestID) != "") {
 			t.Errorf("got status %d and headers %v", w.Code, w.Header())
 		}
 	})

@@ -127,8 +127,8 @@ func (x *exchange) pass(open bool, allow *eventdata.Type) (passed bool, err erro
 }
 
 // isStatic reports whether the request is for a static file.
-func (x *exchange) isStatic() bool {
-	return slices.ContainsFunc(x.site.Assets, func(a *static.Folder) bool { return a.Pattern() == x.r.Pattern })
+func (in *incoming) isStatic() bool {
+	return slices.ContainsFunc(in.site.Assets, func(a *static.Folder) bool { return a.Pattern() == in.r.Pattern })
 }
 
 func (x *exchange) askGuard(t *eventdata.Type, user *User, isAllow bool) (_ *User, passed bool, err error) {
@@ -155,9 +155,9 @@ func (x *exchange) askGuard(t *eventdata.Type, user *User, isAllow bool) (_ *Use
 		return nil, false, err
 	}
 	if reply.status != 0 { // even 200: the guard answers the client itself
-		x.varyByAccept()
+		x.out().varyByAccept()
 		if !x.comesBack(reply.status) {
-			x.sendReply(reply)
+			x.out().sendReply(reply)
 		}
 		return nil, false, nil
 	}
@@ -207,17 +207,11 @@ func (a *answers) put(key [sha256.Size]byte, user *User, now time.Time) {
 	a.known[key] = answer{user, now.Add(keepAnswer)}
 }
 
-func (x *exchange) setCookies(cookies []string) {
-	for _, cookie := range cookies {
-		x.w.Header().Add("Set-Cookie", cookie)
-	}
-}
-
 // setGuardCookies adds a guard's cookies to an answer that is still to be made. That answer may be a static file, or
 // a response that its handler has marked as public. A cache would then give the cookies to other clients.
 func (x *exchange) setGuardCookies(cookies []string) {
 	if len(cookies) > 0 {
-		x.setCookies(cookies)
+		x.out().setCookies(cookies)
 		x.w = unstored{x.w}
 		forbidStoring(x.w.Header()) // for an answer that writes nothing
 	}

@@ -100,7 +100,7 @@ type served struct {
 	// applied has the times when unrecorded types were last seen in the cluster, by name.
 	applied    sync.Map
 	reporter   warnings.Reporter
-	refusals   sync.Map    // when noteRefusedWebhook last logged, by route and status
+	refusals   sync.Map    // when noteRefusal last logged, by route and status
 	hasBuckets atomic.Bool // see createBuckets
 }
 

@@ -103,26 +103,26 @@ func (x *exchange) sendOutput(rt *sitedef.Route) error {
 }
 
 // scriptFor returns the elements for tunnels and for the live blocks of a page, whose data is read afterwards.
-func (x *exchange) scriptFor(rt *sitedef.Route) (template.HTML, error) {
-	if !rt.IsLive() || !headers.IsRead(x.r) {
-		return x.tunnelScriptTag(), nil
+func (m pageMaker) scriptFor(rt *sitedef.Route) (template.HTML, error) {
+	if !rt.IsLive() || !headers.IsRead(m.r) {
+		return m.tunnelScriptTag(), nil
 	}
-	hub, err := x.following()
+	hub, err := m.following()
 	if err != nil {
 		return "", err
 	}
-	at, err := hub.Now(x.context())
-	return live.ScriptTag(x.prefix+scriptPath, "", at) + x.tunnelScriptTag(), err
+	at, err := hub.Now(m.context())
+	return live.ScriptTag(m.prefix+scriptPath, "", at) + m.tunnelScriptTag(), err
 }
 
 // sendBlocks sends the live blocks of a page whenever they change. They are made once for all clients
 // who see the same.
 func (x *exchange) sendBlocks(rt *sitedef.Route) error {
-	maker := &exchange{served: x.served, r: withoutPlace(x.r), prefix: x.prefix, user: x.user}
-	if _, err := maker.receive(rt); err != nil {
+	page := &exchange{served: x.served, r: withoutPlace(x.r), prefix: x.prefix, user: x.user}
+	if _, err := page.receive(rt); err != nil {
 		return err
 	}
-	given := maker.givenTo(rt)
+	given := page.givenTo(rt)
 	channels, err := channelsOf(rt, given)
 	if err != nil {
 		return err
@@ -132,10 +132,10 @@ func (x *exchange) sendBlocks(rt *sitedef.Route) error {
 		return err
 	}
 	hub.ServePage(x.w, x.r, x.streamOptions(rt), live.Page{
-		Name:     x.nameOf(rt, given),
+		Name:     x.maker().nameOf(rt, given),
 		Channels: channels,
 		Render: func(ctx context.Context, _ event.Position) (map[string]string, error) {
-			return maker.blocks(ctx, rt, given)
+			return page.maker().blocks(ctx, rt, given)
 		},
 	})
 	return nil
@@ -162,12 +162,12 @@ func (x *exchange) noteAnswered() {
 }
 
 // nameOf returns a name for a page. Two clients get the same name only if they see the same page.
-func (x *exchange) nameOf(rt *sitedef.Route, given eventdata.Fields) string {
-	b := appendSized(make([]byte, 0, 256), x.site.Version)
-	b = appendSized(b, x.prefix)
+func (m pageMaker) nameOf(rt *sitedef.Route, given eventdata.Fields) string {
+	b := appendSized(make([]byte, 0, 256), m.site.Version)
+	b = appendSized(b, m.prefix)
 	var user []byte
-	if rt.Page.Personal && x.user != nil {
-		user = eventdata.JSON(x.user.fields)
+	if rt.Page.Personal && m.user != nil {
+		user = eventdata.JSON(m.user.fields)
 	}
 	b = appendSized(b, user)
 	for _, name := range given.Names() {
@@ -187,12 +187,12 @@ func appendSized[T ~string | ~[]byte](b []byte, text T) []byte {
 }
 
 // blocks makes the live blocks of a page. All reads are linearizable, and so show the last change.
-func (x *exchange) blocks(ctx context.Context, rt *sitedef.Route, given eventdata.Fields) (map[string]string, error) {
-	now := *x
-	now.r = x.r.WithContext(ctx)
+func (m pageMaker) blocks(ctx context.Context, rt *sitedef.Route, given eventdata.Fields) (map[string]string, error) {
+	now := *m.incoming
+	now.r = m.r.WithContext(ctx)
 	now.r.Header = nil // the blocks are for all clients, and belong to no client's trace
-	defer now.end()
-	dot, err := now.dot(rt, given)
+	defer now.stopTimer()
+	dot, err := now.maker().dot(rt, given)
 	if refused, ok := errors.AsType[*client.Problem](err); ok && problems.OfHandler(refused).IsClientError() {
 		return nil, event.Errorf(event.CodeNotFound, "%v", err) // the browser reloads the page, which shows the problem
 	}
@@ -200,11 +200,11 @@ func (x *exchange) blocks(ctx context.Context, rt *sitedef.Route, given eventdat
 		return nil, err
 	}
 	blocks, err := rt.Page.Blocks.Render(dot)
-	if err != nil && x.develops {
+	if err != nil && m.develops {
 		return nil, event.Errorf(event.CodeNotFound, "%v", err) // the browser reloads the page, which shows the error
 	}
 	for name, html := range blocks {
-		html = strings.ReplaceAll(html, prefixMark, x.prefix)
+		html = strings.ReplaceAll(html, prefixMark, m.prefix)
 		blocks[name] = strings.ReplaceAll(html, keyMark, "") // the script fills in a key for each client
 	}
 	return blocks, err

@@ -52,9 +52,9 @@ func serveTunnelScript(w http.ResponseWriter, _ *http.Request) {
 
 // tunnelScriptTag returns the element of the script, if the site has tunnels. It is not deferred, so that
 // all later scripts can use it.
-func (x *exchange) tunnelScriptTag() template.HTML {
-	if !slices.ContainsFunc(x.site.Routes, func(rt *sitedef.Route) bool { return rt.Tunnel != nil }) {
+func (m pageMaker) tunnelScriptTag() template.HTML {
+	if !slices.ContainsFunc(m.site.Routes, func(rt *sitedef.Route) bool { return rt.Tunnel != nil }) {
 		return ""
 	}
-	return template.HTML(`<script src="` + template.HTMLEscapeString(x.prefix+tunnelScriptPath) + `"></script>`)
+	return template.HTML(`<script src="` + template.HTMLEscapeString(m.prefix+tunnelScriptPath) + `"></script>`)
 }

@@ -38,36 +38,41 @@ var pageFunctions = template.FuncMap{
 //	.Answer   the data of the answer to the route's request
 //	.Problem  why a form was refused; .Errors the reasons by the names of its fields
 func (x *exchange) show(of *sitedef.Route, status int, more map[string]any) error {
-	html, err := x.makePage(of, x.givenTo(of), more)
+	html, err := x.maker().makePage(of, x.givenTo(of), more)
 	if err == nil {
 		x.sendPage(html, status)
 	}
 	return err
 }
 
-func (x *exchange) makePage(of *sitedef.Route, given eventdata.Fields, more map[string]any) (*rendered, error) {
-	script, err := x.scriptFor(of)
+// pageMaker renders a site's pages for one request. It sends nothing, and sees only the fields that it is given.
+type pageMaker struct{ *incoming }
+
+func (in *incoming) maker() pageMaker { return pageMaker{in} }
+
+func (m pageMaker) makePage(of *sitedef.Route, given eventdata.Fields, more map[string]any) (*rendered, error) {
+	script, err := m.scriptFor(of)
 	if err != nil {
 		return nil, err
 	}
-	dot, err := x.dot(of, given)
+	dot, err := m.dot(of, given)
 	if err != nil {
 		return nil, err
 	}
 	maps.Copy(dot, more)
-	html, err := x.render(of.Page, dot)
+	html, err := m.render(of.Page, dot)
 	if err != nil {
 		return nil, err
 	}
 	return newRendered(bytes.Replace(html, []byte(scriptMark), []byte(script), 1)), nil
 }
 
-func (x *exchange) render(p *templates.Page, dot map[string]any) ([]byte, error) {
+func (m pageMaker) render(p *templates.Page, dot map[string]any) ([]byte, error) {
 	var html bytes.Buffer
 	if err := p.Execute(&html, dot); err != nil {
 		return nil, fmt.Errorf("show page: %w", err)
 	}
-	return bytes.ReplaceAll(html.Bytes(), []byte(prefixMark), []byte(x.prefix)), nil
+	return bytes.ReplaceAll(html.Bytes(), []byte(prefixMark), []byte(m.prefix)), nil
 }
 
 // givenTo returns the fields of the request as the page of a route takes them.
@@ -81,12 +86,12 @@ func (x *exchange) givenTo(of *sitedef.Route) eventdata.Fields {
 }
 
 // dot reads the data of a page.
-func (x *exchange) dot(of *sitedef.Route, given eventdata.Fields) (map[string]any, error) {
-	user := x.user
+func (m pageMaker) dot(of *sitedef.Route, given eventdata.Fields) (map[string]any, error) {
+	user := m.user
 	if !of.Page.Personal {
 		user = nil // others get the same page, and {{.}} would show it
 	}
-	dot, lists, err := x.readAll(of, given)
+	dot, lists, err := m.data().readAll(of, given)
 	if err != nil {
 		return nil, err
 	}

@@ -31,22 +31,22 @@ var setWroteCookie = (&http.Cookie{
 
 // pageFor returns the page of a route, from the cache if its data has not changed.
 func (x *exchange) pageFor(of *sitedef.Route, given eventdata.Fields) (*rendered, error) {
-	if message := x.waitingMessage(of.Page); message != "" {
+	if message := x.maker().waitingMessage(of.Page); message != "" {
 		return x.makePageWithMessage(of, given, message)
 	}
 	if !of.IsCacheable() || !takesCached(x.r) {
-		return x.makePage(of, given, nil)
+		return x.maker().makePage(of, given, nil)
 	}
 	hub, err := x.following()
 	if err != nil {
 		return nil, err
 	}
-	name := strconv.FormatInt(time.Now().Unix()/maxAge, 10) + " " + x.nameOf(of, given)
+	name := strconv.FormatInt(time.Now().Unix()/maxAge, 10) + " " + x.maker().nameOf(of, given)
 	if html, ok := x.pages.Get(x.r.Context(), name); ok {
 		return html, nil
 	}
 	since, noPlace := hub.Now(x.context()) // before the page's data is read
-	html, err := x.makePage(of, given, nil)
+	html, err := x.maker().makePage(of, given, nil)
 	if err != nil || noPlace != nil {
 		return html, err
 	}
@@ -65,4 +65,4 @@ func takesCached(r *http.Request) bool {
 }
 
 // noteWrite gives the client wroteCookie.
-func (x *exchange) noteWrite() { x.w.Header().Add("Set-Cookie", setWroteCookie) }
+func (o responder) noteWrite() { o.w.Header().Add("Set-Cookie", setWroteCookie) }

@@ -16,7 +16,7 @@ import (
 
 // showProblem sends a browser the page of a problem: the site's own page, or else a plain one.
 func (x *exchange) showProblem(p problems.Problem, err error) {
-	p.Detail = x.detailFor(p, err)
+	p.Detail = x.wording().detailFor(p, err)
 	own := x.site.ErrorPages[p.Status]
 	if own == nil {
 		own = x.site.ErrorPages[sitedef.OtherErrors]
@@ -29,7 +29,7 @@ func (x *exchange) showProblem(p problems.Problem, err error) {
 		_ = x.identify() // no route has done so. The page also works without the user.
 		defer x.end()
 	}
-	html, failed := x.render(own, map[string]any{
+	html, failed := x.maker().render(own, map[string]any{
 		"Status": p.Status, "Title": p.Title, "Problem": p.Detail, "RequestID": x.id,
 		"User": x.user.view(), "Values": map[string]string{}, "Errors": map[string]string{},
 	})
@@ -46,10 +46,10 @@ func (x *exchange) showProblem(p problems.Problem, err error) {
 }
 
 // detailFor words a problem for a visitor, who knows neither JSON pointers nor the names under with.
-func (x *exchange) detailFor(p problems.Problem, err error) string {
+func (w refusalWording) detailFor(p problems.Problem, err error) string {
 	switch {
 	case len(p.Errors) > 0:
-		general, byField := x.reasonsOf(p, err)
+		general, byField := w.reasonsOf(p, err)
 		for _, name := range slices.Sorted(maps.Keys(byField)) {
 			general = append(general, byField[name].WithName(name))
 		}

@@ -32,23 +32,23 @@ func (x *exchange) leaveMessage(rt *sitedef.Route, answer eventdata.Fields) {
 		}
 		return x.fields.Text(name), nil
 	})
-	x.setMessage(url.QueryEscape(truncate(maxMessageText, text)), messageSeconds)
+	x.out().setMessage(url.QueryEscape(truncate(maxMessageText, text)), messageSeconds)
 }
 
-func (x *exchange) setMessage(value string, seconds int) {
-	http.SetCookie(x.w, &http.Cookie{
-		Name: messageCookie, Value: value, Path: x.prefix + "/", MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteLaxMode,
+func (o responder) setMessage(value string, seconds int) {
+	http.SetCookie(o.w, &http.Cookie{
+		Name: messageCookie, Value: value, Path: o.prefix + "/", MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteLaxMode,
 	})
 }
 
 // waitingMessage returns the message that waits for a page. A script's request or a page
 // without a place for the message leaves it for the next page.
-func (x *exchange) waitingMessage(p *templates.Page) string {
-	if !p.HasMessage || x.r.Method != http.MethodGet {
+func (m pageMaker) waitingMessage(p *templates.Page) string {
+	if !p.HasMessage || m.r.Method != http.MethodGet {
 		return ""
 	}
-	cookie, err := x.r.Cookie(messageCookie)
-	if err != nil || !headers.PrefersHTML(x.r) {
+	cookie, err := m.r.Cookie(messageCookie)
+	if err != nil || !headers.PrefersHTML(m.r) {
 		return ""
 	}
 	text, _ := url.QueryUnescape(cookie.Value)
@@ -58,11 +58,11 @@ func (x *exchange) waitingMessage(p *templates.Page) string {
 // makePageWithMessage deletes the message only if the page can be made. After a deletion, another tab
 // often asks for the missing page before the redirect arrives.
 func (x *exchange) makePageWithMessage(of *sitedef.Route, given eventdata.Fields, message string) (*rendered, error) {
-	html, err := x.makePage(of, given, map[string]any{"Message": message})
+	html, err := x.maker().makePage(of, given, map[string]any{"Message": message})
 	if err != nil {
 		return nil, err
 	}
 	x.showsMessage = true
-	x.setMessage("", -1)
+	x.out().setMessage("", -1)
 	return html, nil
 }

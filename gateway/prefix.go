@@ -40,18 +40,18 @@ func prefixOf(r *http.Request) string {
 
 // locate returns the target of a redirect as the client must request it. Only paths that the site
 // serves get the prefix: any other path belongs to another application, or has the prefix already.
-func (x *exchange) locate(target string) string {
-	if x.prefix == "" || !strings.HasPrefix(target, "/") {
+func (o responder) locate(target string) string {
+	if o.prefix == "" || !strings.HasPrefix(target, "/") {
 		return target
 	}
 	u, err := url.Parse(target)
 	if err != nil || u.Host != "" {
 		return target
 	}
-	if _, pattern := x.mux.Handler(&http.Request{Method: http.MethodGet, URL: u}); pattern == anyPattern {
+	if _, pattern := o.mux.Handler(&http.Request{Method: http.MethodGet, URL: u}); pattern == anyPattern {
 		return target
 	}
-	return x.prefix + target
+	return o.prefix + target
 }
 
 // dispatch passes a request to its route.

@@ -13,20 +13,25 @@ import (
 	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
+// dataReader reads the data that a route names under with.
+type dataReader struct{ *incoming }
+
+func (in *incoming) data() dataReader { return dataReader{in} }
+
 // readAll returns the data under with by its names, and the paging of the lists in it. given are the
 // fields of the request.
-func (x *exchange) readAll(of *sitedef.Route, given eventdata.Fields) (data map[string]any, lists map[string]paging, err error) {
+func (d dataReader) readAll(of *sitedef.Route, given eventdata.Fields) (data map[string]any, lists map[string]paging, err error) {
 	data, lists = make(map[string]any, len(of.With)+4), map[string]paging{}
 	for _, r := range of.With {
 		at, err := r.At.Fill(given.Part)
 		switch {
 		case err != nil:
 		case r.Kind == "keys":
-			data[r.Name], lists[r.Name], err = readList(x, of, r, given, x.keysAt(r.Bucket, at, decoderOf(of)))
+			data[r.Name], lists[r.Name], err = readList(d, of, r, given, d.keysAt(r.Bucket, at, decoderOf(of)))
 		case r.Kind == "events":
-			data[r.Name], lists[r.Name], err = readList(x, of, r, given, x.eventsOf(at, r.Pager != nil, decoderOf(of)))
+			data[r.Name], lists[r.Name], err = readList(d, of, r, given, d.eventsOf(at, r.Pager != nil, decoderOf(of)))
 		default:
-			data[r.Name], err = x.read(of, r, at, given)
+			data[r.Name], err = d.read(of, r, at, given)
 		}
 		switch {
 		case err == nil:
@@ -60,19 +65,19 @@ func emptyValue(rt *sitedef.Route, r sitedef.Read) any {
 }
 
 // read returns a key, a run or the response to a request.
-func (x *exchange) read(of *sitedef.Route, r sitedef.Read, at string, given eventdata.Fields) (v any, err error) {
+func (d dataReader) read(of *sitedef.Route, r sitedef.Read, at string, given eventdata.Fields) (v any, err error) {
 	switch decode := decoderOf(of); r.Kind {
 	case "key":
 		var entry client.KeyEntry
-		entry, err = x.client.Bucket(r.Bucket).Get(x.context(), at, client.KeyReadOptions{})
+		entry, err = d.client.Bucket(r.Bucket).Get(d.context(), at, client.KeyReadOptions{})
 		v = decode(entry.ContentType, entry.Value)
 	case "run":
 		var run client.Run
-		run, err = x.client.Run(x.context(), client.RunID{ID: at}, client.Linearizable)
+		run, err = d.client.Run(d.context(), client.RunID{ID: at}, client.Linearizable)
 		v = ShownRun{run, decode(headers.ContentJSON, run.Result)}
 	case "request":
 		var answer event.Recorded
-		answer, err = x.ask(r.Request, given, of.OwnNames())
+		answer, err = d.ask(r.Request, given, of.OwnNames())
 		if err == nil {
 			err = failureOf(answer)
 		}
@@ -97,7 +102,7 @@ type ShownRun struct {
 }
 
 // ask makes a request that has no effect, with those of the page's fields that its type has.
-func (x *exchange) ask(t *eventdata.Type, given eventdata.Fields, own []string) (event.Recorded, error) {
+func (d dataReader) ask(t *eventdata.Type, given eventdata.Fields, own []string) (event.Recorded, error) {
 	known := eventdata.Fields{}
 	for name, f := range given {
 		if t.Takes(name) {
@@ -108,5 +113,5 @@ func (x *exchange) ask(t *eventdata.Type, given eventdata.Fields, own []string) 
 	if err != nil {
 		return event.Recorded{}, err
 	}
-	return x.call(x.context(), t, "", x.event(rand.Text(), t, data))
+	return d.call(d.context(), t, "", d.event(rand.Text(), t, data))
 }

@@ -56,7 +56,7 @@ type (
 
 // sendData answers with the data under with, as a JSON object.
 func (x *exchange) sendData(rt *sitedef.Route) error {
-	data, lists, err := x.readAll(rt, x.fields)
+	data, lists, err := x.data().readAll(rt, x.fields)
 	if err != nil {
 		return err
 	}

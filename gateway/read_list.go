@@ -40,16 +40,16 @@ type Entry struct {
 }
 
 // keysAt returns the keys that begin with a prefix: none if there is no such bucket yet.
-func (x *exchange) keysAt(bucket, prefix string, decode decoder) list[Entry] {
+func (d dataReader) keysAt(bucket, prefix string, decode decoder) list[Entry] {
 	scan := func(cursor string, down bool, limit int) ([]Entry, bool, error) {
-		read := x.client.Bucket(bucket).Page
+		read := d.client.Bucket(bucket).Page
 		if down {
-			read = x.client.Bucket(bucket).PageReverse
+			read = d.client.Bucket(bucket).PageReverse
 		}
 		if cursor != "" {
 			cursor = prefix + strings.TrimPrefix(cursor, emptyKey)
 		}
-		page, err := read(x.context(), prefix, cursor, limit, client.KeyReadOptions{})
+		page, err := read(d.context(), prefix, cursor, limit, client.KeyReadOptions{})
 		if err != nil && event.CodeOf(err) != event.CodeNotFound && !nobucket.Is(err) {
 			return nil, false, err
 		}
@@ -69,7 +69,7 @@ type Happened struct {
 }
 
 // eventsOf returns the events of a stream. Their cursors are positions.
-func (x *exchange) eventsOf(stream string, paged bool, decode decoder) list[Happened] {
+func (d dataReader) eventsOf(stream string, paged bool, decode decoder) list[Happened] {
 	scan := func(cursor string, down bool, limit int) (items []Happened, more bool, err error) {
 		q := client.Query{Stream: stream, Reverse: down, Limit: uint64(limit) + 1, Consistency: client.Linearizable}
 		if cursor != "" {
@@ -85,10 +85,10 @@ func (x *exchange) eventsOf(stream string, paged bool, decode decoder) list[Happ
 				q.To = event.Position(at - 1)
 			}
 		}
-		items, more, err = x.scanEvents(q, paged, decode)
+		items, more, err = d.scanEvents(q, paged, decode)
 		if q.From > 0 && event.CodeOf(err) == event.CodeCompacted { // all events that are left follow the cursor
 			q.From = 0
-			return x.scanEvents(q, paged, decode)
+			return d.scanEvents(q, paged, decode)
 		}
 		return items, more, err
 	}
@@ -96,10 +96,10 @@ func (x *exchange) eventsOf(stream string, paged bool, decode decoder) list[Happ
 }
 
 // scanEvents reads events. The query asks for one more than it returns, to learn whether there are more.
-func (x *exchange) scanEvents(q client.Query, paged bool, decode decoder) (items []Happened, more bool, err error) {
-	r := x.client.OpenRead(x.context(), q)
+func (d dataReader) scanEvents(q client.Query, paged bool, decode decoder) (items []Happened, more bool, err error) {
+	r := d.client.OpenRead(d.context(), q)
 	defer r.Close()
-	if x.reporter.Silences(warnings.DeletedEvents) { // The client does not know the site's file.
+	if d.reporter.Silences(warnings.DeletedEvents) { // The client does not know the site's file.
 		r.OnWarning(func(string) {})
 	}
 	size := 0
@@ -127,7 +127,7 @@ type paging struct {
 }
 
 // readList returns the items that a route shows of a list.
-func readList[T any](x *exchange, of *sitedef.Route, r sitedef.Read, given eventdata.Fields, l list[T]) ([]T, paging, error) {
+func readList[T any](d dataReader, of *sitedef.Route, r sitedef.Read, given eventdata.Fields, l list[T]) ([]T, paging, error) {
 	if r.Pager == nil {
 		items, more, err := l.scan("", r.Kind == "events", sitedef.MaxList)
 		if r.Kind == "events" {
@@ -135,7 +135,7 @@ func readList[T any](x *exchange, of *sitedef.Route, r sitedef.Read, given event
 		}
 		return items, paging{More: more, Order: sitedef.Ascending}, err
 	}
-	query := of.QueryOf(given, headers.IsRead(x.r))
+	query := of.QueryOf(given, headers.IsRead(d.r))
 	c, err := r.Pager.Choose(query)
 	if err != nil {
 		return nil, paging{}, err
@@ -145,7 +145,7 @@ func readList[T any](x *exchange, of *sitedef.Route, r sitedef.Read, given event
 	if len(items) > 0 {
 		first, last = l.cursor(items[0]), l.cursor(items[len(items)-1])
 	}
-	link := linker(r.Pager, x.prefix+of.PathOf(given), query)
+	link := linker(r.Pager, d.prefix+of.PathOf(given), query)
 	p := paging{More: later, Order: c.Order, Reverse: link("order", sitedef.Descending)}
 	if c.Order == sitedef.Descending {
 		p.Reverse = link("order", sitedef.Ascending)

@@ -2,9 +2,7 @@ package gateway
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -16,14 +14,13 @@ import (
 	"github.com/edri-io/edri/gateway/internal/receive"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/internal/base/connlimit"
-	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/schema/check"
 )
 
 // follow carries out a route's action.
 func (x *exchange) follow(rt *sitedef.Route) error {
 	x.route = rt
-	x.varyByAccept()
+	x.out().varyByAccept()
 	if rt.IsEndless(x.r) && !connlimit.Assign(x.r) {
 		return errConnections
 	}
@@ -31,7 +28,7 @@ func (x *exchange) follow(rt *sitedef.Route) error {
 		return x.postFrame(rt.FramesOf)
 	}
 	if rt.Webhook != nil {
-		return x.receiveWebhook(rt)
+		return x.webhooks().receive(rt)
 	}
 	wrong, err := x.receive(rt)
 	if err != nil {
@@ -109,18 +106,9 @@ func (x *exchange) send(rt *sitedef.Route, t *eventdata.Type, wrong eventdata.In
 	}
 	if rt.Method != http.MethodGet { // the handler of an unrecorded request may write by a client of its own
 		x.createBuckets(x.r.Context())
-		x.noteWrite()
+		x.out().noteWrite()
 	}
 	return by(rt, stream, x.event(x.id, t, data))
-}
-
-// event returns an event that belongs to the client's trace.
-func (x *exchange) event(id string, t *eventdata.Type, data json.RawMessage) event.Event {
-	e := event.Event{ID: id, Source: "/" + url.PathEscape(x.site.Name), Type: t.Name, DataContentType: headers.ContentJSON, Data: data}
-	if !spans.On() { // else package client gives it the request's span
-		spans.OfHeader(x.r.Header).Set(&e)
-	}
-	return e
 }
 
 // call makes a request that is not recorded, and returns its response.

@@ -94,7 +94,7 @@ func (x *exchange) serveSocket(rt *sitedef.Route) error {
 	}
 	<-s.ctx.Done()
 	s.drain()
-	x.closeSocket(conn, context.Cause(s.ctx))
+	x.log().closeSocket(conn, context.Cause(s.ctx))
 	return nil
 }
 

@@ -92,36 +92,36 @@ func (c *tunnelCall) resumeAfter(last string) (err error) {
 
 // tunnelKey returns the tunnel's key, or "" if the client has sent none. It covers the user and the URL, so
 // a client cannot reach a tunnel at a URL other than the one that the guard has seen.
-func (x *exchange) tunnelKey(rt *sitedef.Route) (string, error) {
-	query := x.r.URL.Query()
-	key := x.r.Header.Get(headers.IdempotencyKey)
+func (in *incoming) tunnelKey(rt *sitedef.Route) (string, error) {
+	query := in.r.URL.Query()
+	key := in.r.Header.Get(headers.IdempotencyKey)
 	if key == "" {
 		key = query.Get(headers.IdempotencyKey)
 	}
 	if key == "" {
 		return "", nil
 	}
-	if len(key) > maxKey || x.user.id() == "" && len(key) < minKey {
+	if len(key) > maxKey || in.user.id() == "" && len(key) < minKey {
 		return "", eventdata.Invalid{{Pointer: eventdata.PointerTo(headers.IdempotencyKey), Detail: fmt.Sprintf("must have %d to %d characters", minKey, maxKey)}}
 	}
 	query.Del(headers.IdempotencyKey)
 	query.Del(tunnelwire.LastField)
 	// Encoding as JSON would make all invalid bytes alike.
-	parts := fmt.Sprintf("%q", []string{rt.Path, x.user.id(), key, x.r.URL.EscapedPath(), query.Encode()})
-	return "gateway/" + hex.EncodeToString(digestOf(keyScope(x.site, rt), parts)), nil
+	parts := fmt.Sprintf("%q", []string{rt.Path, in.user.id(), key, in.r.URL.EscapedPath(), query.Encode()})
+	return "gateway/" + hex.EncodeToString(digestOf(keyScope(in.site, rt), parts)), nil
 }
 
-// openTunnel opens the tunnel, or attaches to it. ctx limits only this call. The caller must call detach,
+// open opens the tunnel, or attaches to it. ctx limits only this call. The caller must call detach,
 // after which the tunnel waits for another attachment unless it was closed.
-func (x *exchange) openTunnel(ctx context.Context, call tunnelCall) (t *tunnel, detach func(), err error) {
-	x.createBuckets(ctx)
+func (c *tunnelCall) open(ctx context.Context, s *served) (t *tunnel, detach func(), err error) {
+	s.createBuckets(ctx)
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()
 	defer time.AfterFunc(limits.AnswerTime, cancel).Stop()
-	if call.resumes {
-		t, err = client.AttachTunnel(life, x.client, schema.Tunnel[schema.Message, schema.Message](call.event.Type), call.options.Key, call.options)
+	if c.resumes {
+		t, err = client.AttachTunnel(life, s.client, schema.Tunnel[schema.Message, schema.Message](c.event.Type), c.options.Key, c.options)
 	} else {
-		t, err = client.OpenTunnelEvent(life, x.client, call.event, call.options)
+		t, err = client.OpenTunnelEvent(life, s.client, c.event, c.options)
 	}
 	if err != nil {
 		if life.Err() != nil {
@@ -180,10 +180,10 @@ func mayResume(err error) bool {
 }
 
 // tunnelProblem returns the problem with which a tunnel has ended, in JSON. It logs the site's own faults.
-func (x *exchange) tunnelProblem(err error) []byte {
+func (l connectionLog) tunnelProblem(err error) []byte {
 	p := problems.Of(err)
 	if p.Status == http.StatusInternalServerError {
-		x.logger.Error("tunnel failed", "request", x.id, "route", x.r.Pattern, "error", err)
+		l.logger.Error("tunnel failed", "request", l.request, "route", l.route, "error", err)
 	}
 	if own := eventdata.JSON(json.RawMessage(p.Body)); len(p.Body) > 0 && own != nil && utf8.Valid(own) {
 		return own

@@ -43,7 +43,7 @@ func (x *exchange) tunnelByEvents(rt *sitedef.Route, call tunnelCall) error {
 		return err
 	}
 	defer s.close()
-	t, detach, err := x.openTunnel(s.ctx, call)
+	t, detach, err := call.open(s.ctx, x.served)
 	if mayResume(err) {
 		return err
 	}
@@ -52,14 +52,14 @@ func (x *exchange) tunnelByEvents(rt *sitedef.Route, call tunnelCall) error {
 	if err == nil {
 		defer detach()
 		events := make(chan []byte)
-		s.workers.Go(func() { s.end(x.tunnelEvents(s.ctx, t, call, events)) })
+		s.workers.Go(func() { s.end(tunnelEvents(s.ctx, t, call, events)) })
 		if !sendEvents(s.ctx, out, strconv.FormatUint(call.options.After, 10), events) {
 			return nil
 		}
 		err = context.Cause(s.ctx)
 	}
 	if !errors.As(err, new(closing)) && !mayResume(err) && x.r.Context().Err() == nil {
-		_ = out.write(tunnelwire.AppendEvent(nil, "problem", endID, string(x.tunnelProblem(err)))) // else the client comes back for it
+		_ = out.write(tunnelwire.AppendEvent(nil, "problem", endID, string(x.log().tunnelProblem(err)))) // else the client comes back for it
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func sendEvents(ctx context.Context, out patientWriter, lastID string, events <-
 }
 
 // tunnelEvents turns the handler's messages into events, and returns why the tunnel has ended.
-func (x *exchange) tunnelEvents(ctx context.Context, t *tunnel, call tunnelCall, events chan<- []byte) error {
+func tunnelEvents(ctx context.Context, t *tunnel, call tunnelCall, events chan<- []byte) error {
 	send := func(text []byte) {
 		select {
 		case events <- text:

@@ -36,7 +36,7 @@ func (s *tunnelSocket) serveNumbered() {
 	<-s.ctx.Done()
 	switch cause := context.Cause(s.ctx); {
 	case cause == error(errGoodbye) && s.tunnel.Kept():
-		s.x.closeSocket(s.conn, cause)
+		s.log.closeSocket(s.conn, cause)
 		defer time.AfterFunc(limits.AnswerTime, s.tunnel.Detach).Stop() // ends a wait for the cluster
 		sent := <-forwarded
 		var err error
@@ -46,14 +46,14 @@ func (s *tunnelSocket) serveNumbered() {
 		s.leave(err == nil)
 	case cause == error(errAborted):
 		_ = s.tunnel.Abort() // else the handler's own timeout ends it
-		s.x.closeSocket(s.conn, cause)
+		s.log.closeSocket(s.conn, cause)
 	case cause == error(errGoodbye):
 		_ = s.tunnel.Close() // else the handler's own timeout ends it
-		s.x.closeSocket(s.conn, cause)
+		s.log.closeSocket(s.conn, cause)
 	case errors.As(cause, new(closing)) || mayResume(cause):
-		s.x.closeSocket(s.conn, cause)
+		s.log.closeSocket(s.conn, cause)
 	default:
-		_ = s.conn.Write(eventdata.JSON(tunnelwire.Notice{Problem: s.x.tunnelProblem(cause)}), false) // the close code tells too
+		_ = s.conn.Write(eventdata.JSON(tunnelwire.Notice{Problem: s.log.tunnelProblem(cause)}), false) // the close code tells too
 		s.conn.Close(ws.Refused, problems.Of(cause).Title)
 	}
 }

@@ -23,7 +23,7 @@ var errTunnelEnded = closing{ws.Normal, ""}
 // tunnelSocket joins a WebSocket to a tunnel.
 type tunnelSocket struct {
 	*guardedConn
-	x      *exchange
+	log    connectionLog
 	conn   *ws.Conn
 	tunnel *tunnel
 	next   func() (schema.Message, error)
@@ -52,8 +52,8 @@ func (x *exchange) tunnelBySocket(rt *sitedef.Route, call tunnelCall) error {
 	if conn == nil {
 		return nil
 	}
-	s := &tunnelSocket{guardedConn: session, x: x, conn: conn}
-	t, detach, err := x.openTunnel(s.ctx, call)
+	s := &tunnelSocket{guardedConn: session, log: x.log(), conn: conn}
+	t, detach, err := call.open(s.ctx, x.served)
 	if err != nil {
 		s.end(err)
 	} else {
@@ -81,7 +81,7 @@ func (s *tunnelSocket) servePlain() {
 	}
 	<-s.ctx.Done()
 	cause := context.Cause(s.ctx)
-	s.x.closeSocket(s.conn, cause)
+	s.log.closeSocket(s.conn, cause)
 	if (cause == error(errGoodbye) || cause == error(errClientLeft)) && s.tunnel.Kept() {
 		s.leave(cause == error(errGoodbye))
 	}

@@ -26,56 +26,64 @@ import (
 // untyped stands for the type of a webhook that names none.
 const untyped = "event"
 
-// receiveWebhook stores a signed body as an event, once for each id of the sender.
-func (x *exchange) receiveWebhook(rt *sitedef.Route) error {
-	body, err := receive.Body(x.r)
+// webhookReceiver serves the route of a webhook, which has neither fields nor pages.
+type webhookReceiver struct {
+	*incoming
+	w http.ResponseWriter
+}
+
+func (x *exchange) webhooks() webhookReceiver { return webhookReceiver{&x.incoming, x.w} }
+
+// receive stores a signed body as an event, once for each id of the sender.
+func (h webhookReceiver) receive(rt *sitedef.Route) error {
+	body, err := receive.Body(h.r)
 	if err != nil {
 		return err
 	}
-	keys, err := x.keysOf(rt.Webhook)
+	keys, err := h.keysOf(rt.Webhook)
 	if err != nil {
 		return event.Errorf(event.CodeUnavailable, "%v", err)
 	}
-	m, err := webhook.Schemes[rt.Webhook.Sender].Verify(keys, x.r.Header, body, time.Now())
+	m, err := webhook.Schemes[rt.Webhook.Sender].Verify(keys, h.r.Header, body, time.Now())
 	if err != nil {
 		return problems.Refusal{Status: http.StatusUnauthorized, Detail: err.Error()}
 	}
 	if m.ID == "" {
 		return problems.Refusal{Status: http.StatusBadRequest, Detail: "the webhook has no id, so a repeat could not be recognized"}
 	}
-	e := x.event(m.ID, &eventdata.Type{Name: fillName(rt.Webhook.Type, m)}, body)
+	e := h.event(m.ID, &eventdata.Type{Name: fillName(rt.Webhook.Type, m)}, body)
 	e.Source += (&url.URL{Path: rt.DescribedPath()}).EscapedPath()
 	e.DataContentType = headers.ContentBytes
 	if !rt.Raw {
-		e.DataContentType = mediaOfWebhook(x.r.Header, body)
+		e.DataContentType = mediaOfWebhook(h.r.Header, body)
 	}
-	if checks := x.site.TypeOf(e.Type).Checks; checks != nil {
+	if checks := h.site.TypeOf(e.Type).Checks; checks != nil {
 		if err := checks.CheckData(e.DataContentType, body); err != nil {
 			return problems.Refusal{Status: http.StatusUnprocessableEntity, Detail: err.Error()}
 		}
 	}
-	if err := x.storeWebhook(fillName(rt.Webhook.Stream, m), e, rt.Webhook.Remember); err != nil {
+	if err := h.store(fillName(rt.Webhook.Stream, m), e, rt.Webhook.Remember); err != nil {
 		return err
 	}
-	x.webhookAlarms.accepted(rt.Pattern())
-	x.w.WriteHeader(http.StatusAccepted)
+	h.webhookAlarms.accepted(rt.Pattern())
+	h.w.WriteHeader(http.StatusAccepted)
 	return nil
 }
 
-func (x *exchange) storeWebhook(stream string, e event.Event, remember time.Duration) error {
+func (h webhookReceiver) store(stream string, e event.Event, remember time.Duration) error {
 	// The commit goes on if the sender stops waiting, because some senders never retry.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), limits.AnswerTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(h.r.Context()), limits.AnswerTime)
 	defer cancel()
-	x.createBuckets(ctx)
+	h.createBuckets(ctx)
 	// The key has no digest of the body, because a sender may render a retry anew.
 	once := client.Once{Key: "webhook/" + hex.EncodeToString(digestOf(e.Source, e.ID)), Keep: remember}
-	_, err := x.client.Commit(ctx, client.OnceOp(once), client.AppendOp(stream, event.ExpectAny, e))
+	_, err := h.client.Commit(ctx, client.OnceOp(once), client.AppendOp(stream, event.ExpectAny, e))
 	if failed := event.AsError(err); failed != nil && len(failed.Violations) == 1 {
 		err = failed.Violations[0].Err // why the append failed
 	}
 	// After the key's time, the deduplication window may still know the id.
 	if code := event.CodeOf(err); code == event.CodeExists || code == event.CodeIDConflict {
-		x.w.Header().Set(headers.Replayed, "true")
+		h.w.Header().Set(headers.Replayed, "true")
 	} else if err != nil {
 		return fmt.Errorf("store webhook %q: %w", e.ID, err)
 	}

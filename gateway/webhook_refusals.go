@@ -29,16 +29,16 @@ type Alarms interface {
 	ClearAlarm(subject string)
 }
 
-// noteRefusedWebhook also logs the sender's mistakes, because no person sees the answer to a webhook.
-func (x *exchange) noteRefusedWebhook(rt *sitedef.Route, status int, err error) {
+// noteRefusal also logs the sender's mistakes, because no person sees the answer to a webhook.
+func (h webhookReceiver) noteRefusal(rt *sitedef.Route, status int, err error) {
 	topic := fmt.Sprint(rt.Pattern(), " ", status)
-	last, ok := x.refusals.Load(topic)
+	last, ok := h.refusals.Load(topic)
 	if !ok || time.Since(last.(time.Time)) >= refusalInterval || status >= http.StatusInternalServerError {
-		x.refusals.Store(topic, time.Now())
-		x.logger.Warn("a webhook was not accepted", "request", x.id, "route", rt.Pattern(), "status", status, "error", err)
+		h.refusals.Store(topic, time.Now())
+		h.logger.Warn("a webhook was not accepted", "request", h.id, "route", rt.Pattern(), "status", status, "error", err)
 	}
-	if webhook.Schemes[rt.Webhook.Sender].Recognizes(x.r.Header) {
-		x.webhookAlarms.refused(rt.Pattern(), status)
+	if webhook.Schemes[rt.Webhook.Sender].Recognizes(h.r.Header) {
+		h.webhookAlarms.refused(rt.Pattern(), status)
 	}
 }
 
