@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
+	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // SQLite compares and computes with values of any kind without an error: every text is greater than every number,
@@ -26,78 +28,101 @@ func sortsAmong(times form, text string) bool {
 	return startOfTime().MatchString(text)
 }
 
+// valueChecker judges the uses of values in a statement that has run. It can only refuse the statement, or warn.
+type valueChecker struct {
+	db        *DB
+	ctx       context.Context
+	sources   *sources
+	uses      flow.Uses
+	withViews tokens
+	summed    string // see statement
+
+	refuse func(format string, args ...any)
+	warn   warnFunc
+}
+
+// warnFunc is statement.warn.
+type warnFunc func(w warnings.Warning, format string, args ...any)
+
+func (s *statement) valueChecker() *valueChecker {
+	return &valueChecker{
+		db: s.db, ctx: s.ctx, sources: &s.sources, uses: s.uses, withViews: s.withViews, summed: s.summed,
+		refuse: s.refuse, warn: s.warn,
+	}
+}
+
 // checkValues runs after the statement, when the sources have their examples.
-func (s *statement) checkValues() {
-	s.checkJSONColumns()
-	s.checkPathConditions()
-	for _, c := range s.uses.Comparisons {
+func (vc *valueChecker) checkValues() {
+	vc.checkJSONColumns()
+	vc.checkPathConditions()
+	for _, c := range vc.uses.Comparisons {
 		if c.Relation == flow.Equal && c.Collation == "" {
-			s.warnOfRunColumns(c.Left, c.Right)
-			s.warnOfRunColumns(c.Right, c.Left)
+			vc.warnOfRunColumns(c.Left, c.Right)
+			vc.warnOfRunColumns(c.Right, c.Left)
 		}
-		s.checkAbsentTimes(c.Left, c.Right)
-		s.checkDayBounds(c.Left, c.Right)
-		s.checkDayBounds(c.Right, c.Left)
-		right := s.examplesOf(c.Right)
-		for _, a := range s.examplesOf(c.Left) {
+		vc.checkAbsentTimes(c.Left, c.Right)
+		vc.checkDayBounds(c.Left, c.Right)
+		vc.checkDayBounds(c.Right, c.Left)
+		right := vc.sources.examplesOf(c.Right)
+		for _, a := range vc.sources.examplesOf(c.Left) {
 			for _, b := range right {
-				if s.checkContainer(c, a, b) || s.checkContainer(c, b, a) || s.checkTimeParts(c, a, b) {
+				if vc.checkContainer(c, a, b) || vc.checkContainer(c, b, a) || vc.checkTimeParts(c, a, b) {
 					continue
 				}
-				s.checkDates(c, a, b)
-				s.checkDates(c, b, a)
+				vc.checkDates(c, a, b)
+				vc.checkDates(c, b, a)
 				if a.kind == b.kind {
-					s.checkTextOrder(c, a, b)
-					s.checkMilliseconds(a, b)
-					s.checkMilliseconds(b, a)
+					vc.checkTextOrder(c, a, b)
+					vc.checkMilliseconds(a, b)
+					vc.checkMilliseconds(b, a)
 				} else {
-					s.checkMixedKinds(c, a, b)
-					s.checkMixedKinds(c, b, a)
+					vc.checkMixedKinds(c, a, b)
+					vc.checkMixedKinds(c, b, a)
 				}
 			}
 		}
 	}
-	for _, call := range s.uses.Calls {
+	for _, call := range vc.uses.Calls {
 		if isJudged(call.Name) || isPattern(call.Name) {
-			s.checkAbsentTimes(call.Args...)
+			vc.checkAbsentTimes(call.Args...)
 		}
 		switch {
-		case slices.Contains(arithmetic, call.Name), s.summed != "" && (call.Name == "sum" || call.Name == "avg"):
-			s.checkArithmetic(call)
+		case slices.Contains(arithmetic, call.Name), vc.summed != "" && (call.Name == "sum" || call.Name == "avg"):
+			vc.checkArithmetic(call)
 		case slices.Contains(dateFunctions, call.Name):
-			s.checkNullDates(call)
-			s.checkFixedFormat(call)
-			s.checkJulianDays(call)
-			s.checkOtherDays(call)
+			vc.checkNullDates(call)
+			vc.checkFixedFormat(call)
+			vc.checkJulianDays(call)
+			vc.checkOtherDays(call)
 		case call.Name == "length":
-			s.checkArrayLength(call)
+			vc.checkArrayLength(call)
 		case isPattern(call.Name):
-			s.checkTimePatterns(call)
+			vc.checkTimePatterns(call)
 		}
 	}
-	if s.summed != "" { // no example has shown it
-		s.refuse("sum and avg need numbers, and got %s; convert such values, or leave their rows out", s.summed)
+	if vc.summed != "" { // no example has shown it
+		vc.refuse("sum and avg need numbers, and got %s; convert such values, or leave their rows out", vc.summed)
 	}
-	for _, row := range s.uses.Rows {
-		if !slices.ContainsFunc(row, func(in flow.Input) bool { return strings.HasSuffix(s.nameOf(in), ".stamp") }) {
-			s.checkAbsentTimes(row)
+	for _, row := range vc.uses.Rows {
+		if !slices.ContainsFunc(row, func(in flow.Input) bool { return strings.HasSuffix(vc.sources.nameOf(in), ".stamp") }) {
+			vc.checkAbsentTimes(row)
 		}
 	}
 }
 
 // checkAbsentTimes is silent if the statement itself tests for an absent time.
-func (s *statement) checkAbsentTimes(operands ...flow.Operand) {
+func (vc *valueChecker) checkAbsentTimes(operands ...flow.Operand) {
 	for _, in := range slices.Concat(operands...) {
-		from := s.observed(in.Origin)
-		if from != nil && from.isEventTime && from.hadNull && !in.NotNull && !s.withViews.testsForNull("time") {
-			s.refuse("%s is null for events without a time of their own; write coalesce(time, stamp), which events has as the column %s",
+		from := vc.sources.observed(in.Origin)
+		if from != nil && from.isEventTime && from.hadNull && !in.NotNull && !vc.withViews.testsForNull("time") {
+			vc.refuse("%s is null for events without a time of their own; write coalesce(time, stamp), which events has as the column %s",
 				from.name, timeOrStamp)
 		}
 	}
 }
 
 // checkMixedKinds judges a number or a time that meets a text of another kind.
-func (s *statement) checkMixedKinds(c flow.Comparison, a, text example) {
+func (vc *valueChecker) checkMixedKinds(c flow.Comparison, a, text example) {
 	if text.kind == numberKind || text.from.constant && (text.kind == emptyKind || c.Relation >= flow.Sorted && text.kind == wordKind) {
 		return // the statement's own placeholder
 	}
@@ -109,22 +134,22 @@ func (s *statement) checkMixedKinds(c flow.Comparison, a, text example) {
 		case searched && expectsBothKinds(a, text), text.kind != numeralKind && isName(c.Relation, a, text):
 		case !ordered && !searched && text.kind != numeralKind:
 		case text.from.constant && (text.kind != numeralKind || a.from.has(numeralKind) || ordered && a.from.has(wordKind, emptyKind)):
-			s.refuse("%v is compared with %v, and a number is less than every text; numbers, true and false have no quotes", a, text)
+			vc.refuse("%v is compared with %v, and a number is less than every text; numbers, true and false have no quotes", a, text)
 		case text.from.constant:
-			s.refuse("%v is compared with %v, and a number is less than every text; write %s without quotes", a, text, text.text())
+			vc.refuse("%v is compared with %v, and a number is less than every text; write %s without quotes", a, text, text.text())
 		case text.kind == timeKind && a.from.constant && isPeriod(a.text()) && !text.from.has(numberKind, wordKind, emptyKind):
-			s.refuse("%v is compared with the year %v; write cast(substr(%s, 1, 4) as integer)", text, a, s.expressionOf(text))
+			vc.refuse("%v is compared with the year %v; write cast(substr(%s, 1, 4) as integer)", text, a, vc.expressionOf(text))
 		default:
-			s.refuse("%v is compared with %v, and a text is greater than every number; %s", text, a, s.advise(text, numeralKind))
+			vc.refuse("%v is compared with %v, and a text is greater than every number; %s", text, a, vc.advise(text, numeralKind))
 		}
 	case timeKind:
 		misspelt := searched && text.from.constant && countDigits(text.text()) > 0
 		if (ordered || misspelt) && !sortsAmong(a.form, text.text()) {
-			s.refuse("%v is not a time, and is compared with %v; %s", text, a, s.advise(text, timeKind))
+			vc.refuse("%v is not a time, and is compared with %v; %s", text, a, vc.advise(text, timeKind))
 		}
 	case numeralKind:
 		if c.Relation == flow.Less && a.from.constant && text.kind == emptyKind {
-			s.refuse("%v is not a number, and is compared with %v; %s", text, a, s.advise(text, numeralKind))
+			vc.refuse("%v is not a number, and is compared with %v; %s", text, a, vc.advise(text, numeralKind))
 		}
 	}
 }
@@ -148,7 +173,7 @@ func isName(relation flow.Relation, number, word example) bool {
 }
 
 // checkTextOrder judges two values of one kind.
-func (s *statement) checkTextOrder(c flow.Comparison, a, b example) {
+func (vc *valueChecker) checkTextOrder(c flow.Comparison, a, b example) {
 	asText := c.Collation == "" || c.Collation == "nocase" || c.Collation == "rtrim"
 	if c.Collation == timeOrTextCollation {
 		utc := zone{time.UTC}
@@ -156,10 +181,10 @@ func (s *statement) checkTextOrder(c flow.Comparison, a, b example) {
 	}
 	switch {
 	case !asText, a.isCode(), b.isCode():
-	case a.kind == numeralKind && s.db.zone.mayDiffer(c.Relation, a, b):
-		s.refuse("numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; %s", varying(a, b), s.advise(varying(a, b), numeralKind))
-	case a.kind == timeKind && s.db.zone.mayDiffer(c.Relation, a, b):
-		s.refuse("%v is compared as text with a time of another form, %v; write datetime(%s, 'subsec') and datetime(%s, 'subsec')", a, b, s.expressionOf(a), s.expressionOf(b))
+	case a.kind == numeralKind && vc.db.zone.mayDiffer(c.Relation, a, b):
+		vc.refuse("numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; %s", varying(a, b), vc.advise(varying(a, b), numeralKind))
+	case a.kind == timeKind && vc.db.zone.mayDiffer(c.Relation, a, b):
+		vc.refuse("%v is compared as text with a time of another form, %v; write datetime(%s, 'subsec') and datetime(%s, 'subsec')", a, b, vc.expressionOf(a), vc.expressionOf(b))
 	}
 }
 
@@ -199,40 +224,40 @@ func (z zone) mayDiffer(relation flow.Relation, a, b example) bool {
 	return a.separator != b.separator || a.zone != b.zone || a.width != b.width && !harmless
 }
 
-func (s *statement) checkArithmetic(call *flow.Origin) {
+func (vc *valueChecker) checkArithmetic(call *flow.Origin) {
 	for i, arg := range call.Args {
-		for _, e := range s.examplesOf(arg) {
+		for _, e := range vc.sources.examplesOf(arg) {
 			switch {
 			case i == 1 && strings.HasPrefix(call.Name, "percentile"):
 				if call.Name == "percentile" && 0 < e.number() && e.number() < 1 {
-					s.refuse("percentile takes 0 to 100, and got %v; write percentile_cont, which takes 0 to 1", e)
+					vc.refuse("percentile takes 0 to 100, and got %v; write percentile_cont, which takes 0 to 1", e)
 				}
 			case e.kind == timeKind:
-				s.refuse("%q needs numbers, and got the time %v; write unixepoch(%s) for seconds, or date(%[3]s, '-7 days')", call.Name, e, s.expressionOf(e))
+				vc.refuse("%q needs numbers, and got the time %v; write unixepoch(%s) for seconds, or date(%[3]s, '-7 days')", call.Name, e, vc.expressionOf(e))
 			case e.kind == wordKind, e.kind == emptyKind:
-				s.refuse("%q needs numbers, and got %v; %s", call.Name, e, s.advise(e, numeralKind))
+				vc.refuse("%q needs numbers, and got %v; %s", call.Name, e, vc.advise(e, numeralKind))
 			}
 		}
 	}
 }
 
-func (s *statement) checkFixedFormat(call *flow.Origin) {
+func (vc *valueChecker) checkFixedFormat(call *flow.Origin) {
 	if call.Name != "strftime" || len(call.Args) == 0 || !isConstant(call.Args[0]) {
 		return
 	}
-	for _, format := range s.examplesOf(call.Args[0]) {
+	for _, format := range vc.sources.examplesOf(call.Args[0]) {
 		if !strings.Contains(format.text(), "%") {
-			s.refuse("strftime returns its format %v unchanged; write a format such as '%%Y-%%m-%%d'", format)
+			vc.refuse("strftime returns its format %v unchanged; write a format such as '%%Y-%%m-%%d'", format)
 		}
 	}
 }
 
-func (s *statement) checkNullDates(call *flow.Origin) {
+func (vc *valueChecker) checkNullDates(call *flow.Origin) {
 	var failed []example
 	worked := false
-	for _, args := range s.exampleCalls(call) {
+	for _, args := range vc.sources.exampleCalls(call) {
 		var result source
-		s.db.feed(&result, "select "+callText(call.Name, len(args)), args...)
+		vc.db.feed(&result, "select "+callText(call.Name, len(args)), args...)
 		worked = worked || !result.hadNull
 		if result.hadNull && !slices.ContainsFunc(args, func(e example) bool { return e.kind == emptyKind }) {
 			failed = args
@@ -245,6 +270,6 @@ func (s *statement) checkNullDates(call *flow.Origin) {
 	for _, e := range failed {
 		shown = append(shown, e.String())
 	}
-	s.refuse("%s(%s) gives null; write times as '2026-03-01 10:00', and modifiers as '-7 days', 'start of month' or 'unixepoch'",
+	vc.refuse("%s(%s) gives null; write times as '2026-03-01 10:00', and modifiers as '-7 days', 'start of month' or 'unixepoch'",
 		call.Name, strings.Join(shown, ", "))
 }

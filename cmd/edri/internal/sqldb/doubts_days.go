@@ -72,7 +72,7 @@ func boundariesAt(date string, days int) boundaries {
 }
 
 // checkOtherDays judges a call that cuts a time to a period. Others, such as datetime(x), keep the whole moment.
-func (s *statement) checkOtherDays(call *flow.Origin) {
+func (vc *valueChecker) checkOtherDays(call *flow.Origin) {
 	var cuts boundaries
 	if call.Name == "date" || call.Name == "time" {
 		cuts = newDay
@@ -89,7 +89,7 @@ func (s *statement) checkOtherDays(call *flow.Origin) {
 		}
 	}
 	if cuts != 0 {
-		s.checkOtherDay(call, cuts, map[*flow.Origin]bool{})
+		vc.checkOtherDay(call, cuts, map[*flow.Origin]bool{})
 	}
 }
 
@@ -110,36 +110,36 @@ func isWholeMoment(format string) bool {
 }
 
 // checkDayBounds judges a call such as datetime(x) where it is compared with the start of a day.
-func (s *statement) checkDayBounds(times, bounds flow.Operand) {
+func (vc *valueChecker) checkDayBounds(times, bounds flow.Operand) {
 	for _, in := range times {
-		if slices.Contains(momentFunctions, in.Name) && s.startsDay(bounds) {
-			s.checkOtherDay(in.Origin, newDay, map[*flow.Origin]bool{})
+		if slices.Contains(momentFunctions, in.Name) && vc.startsDay(bounds) {
+			vc.checkOtherDay(in.Origin, newDay, map[*flow.Origin]bool{})
 		}
 	}
 }
 
 // startsDay reports whether an operand is a date, or a constant midnight without an offset. It looks into one of momentFunctions.
-func (s *statement) startsDay(o flow.Operand) bool {
+func (vc *valueChecker) startsDay(o flow.Operand) bool {
 	if len(o) == 1 && slices.Contains(momentFunctions, o[0].Name) && len(o[0].Args) > 0 {
 		o = o[0].Args[0]
 	}
-	return slices.ContainsFunc(s.examplesOf(o), func(e example) bool { return e.isDate() || e.from.constant && e.midnight && e.zone == "" })
+	return slices.ContainsFunc(vc.sources.examplesOf(o), func(e example) bool { return e.isDate() || e.from.constant && e.midnight && e.zone == "" })
 }
 
 // checkOtherDay looks for a value that a date function, or a date function inside it, moves across one of some boundaries.
-func (s *statement) checkOtherDay(call *flow.Origin, cuts boundaries, seen map[*flow.Origin]bool) {
-	if s.db.cfg.Zone != nil || seen[call] {
+func (vc *valueChecker) checkOtherDay(call *flow.Origin, cuts boundaries, seen map[*flow.Origin]bool) {
+	if vc.db.cfg.Zone != nil || seen[call] {
 		return
 	}
 	seen[call] = true
 	cuts = cuts.beforeModifiers(call)
 	for _, in := range slices.Concat(call.Args...) {
 		if slices.Contains(dateFunctions, in.Name) {
-			s.checkOtherDay(in.Origin, cuts, seen)
+			vc.checkOtherDay(in.Origin, cuts, seen)
 		}
-		for _, e := range s.sourceOf(in.Origin).examples {
+		for _, e := range vc.sources.sourceOf(in.Origin).examples {
 			if e.crosses&cuts != 0 && !e.from.constant {
-				s.refuse("days and hours are in UTC, where %v is on another day; add --zone with your time zone, or --zone UTC", e)
+				vc.refuse("days and hours are in UTC, where %v is on another day; add --zone with your time zone, or --zone UTC", e)
 			}
 		}
 	}

@@ -17,7 +17,7 @@ const (
 )
 
 // checkJulianDays refuses a year or a duration that a date function gets without a modifier.
-func (s *statement) checkJulianDays(call *flow.Origin) {
+func (vc *valueChecker) checkJulianDays(call *flow.Origin) {
 	args := call.Args
 	if call.Name == "strftime" && len(args) > 0 {
 		args = args[1:]
@@ -25,30 +25,30 @@ func (s *statement) checkJulianDays(call *flow.Origin) {
 	if len(args) != 1 {
 		return
 	}
-	for _, e := range s.examplesOf(args[0]) {
+	for _, e := range vc.sources.examplesOf(args[0]) {
 		if !e.from.invented && 1 < e.number() && e.number() < julianDayOfYear0 {
-			s.refuse("%s reads %v as days since 4714 BC; write a date as '2026-03-01', or add 'unixepoch' for seconds", call.Name, e)
+			vc.refuse("%s reads %v as days since 4714 BC; write a date as '2026-03-01', or add 'unixepoch' for seconds", call.Name, e)
 		}
 	}
 }
 
-func (s *statement) checkMilliseconds(seconds, other example) {
+func (vc *valueChecker) checkMilliseconds(seconds, other example) {
 	if seconds.from.name == "unixepoch" && other.number() > minUnixMilliseconds {
-		s.refuse("unixepoch gives seconds, and is compared with %v; divide milliseconds by 1000.0", other)
+		vc.refuse("unixepoch gives seconds, and is compared with %v; divide milliseconds by 1000.0", other)
 	}
 }
 
 // checkTimePatterns refuses a pattern that has a T after its date while the times have a space, or the reverse.
-func (s *statement) checkTimePatterns(call *flow.Origin) {
+func (vc *valueChecker) checkTimePatterns(call *flow.Origin) {
 	const day = len(time.DateOnly)
-	for _, pattern := range s.examplesOf(call.Args[0]) {
+	for _, pattern := range vc.sources.examplesOf(call.Args[0]) {
 		text := pattern.text()
 		if len(text) <= day || !formOf(text[:day]).isDate() || strings.IndexByte(" T", text[day]) < 0 {
 			continue
 		}
-		for _, e := range s.examplesOf(call.Args[1]) {
+		for _, e := range vc.sources.examplesOf(call.Args[1]) {
 			if e.kind == timeKind && e.separator != text[day] {
-				s.refuse("the pattern %v cannot match times of the form %v; compare date(...), or use >= and <", pattern, e)
+				vc.refuse("the pattern %v cannot match times of the form %v; compare date(...), or use >= and <", pattern, e)
 			}
 		}
 	}
@@ -74,30 +74,30 @@ var periodPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCom
 func isPeriod(text string) bool { return periodPattern().MatchString(text) }
 
 // checkDates judges a date that is ordered alphabetically, or is searched with a constant that cannot equal it.
-func (s *statement) checkDates(c flow.Comparison, date, other example) {
+func (vc *valueChecker) checkDates(c flow.Comparison, date, other example) {
 	have, want := filter.DateFormOf(date.text()), filter.DateFormOf(other.text())
 	period := other.from.constant && other.kind != numberKind && isPeriod(other.text())
 	switch {
 	case !have.IsDate(), date.from.constant, !want.IsDate() && !period:
 	case (c.Relation == flow.Less || c.Relation == flow.Sorted) && have.SortsWrongly() && date.value != other.value:
-		s.refuse("dates such as %v are ordered alphabetically, and not by time; convert them to the form '2026-03-01' first", date)
+		vc.refuse("dates such as %v are ordered alphabetically, and not by time; convert them to the form '2026-03-01' first", date)
 	case c.Relation != flow.Equal, !other.from.constant:
 	case date.kind == timeKind && c.Collation != "": // with the collation of times, a day means its midnight
 	case date.kind == timeKind && period && len(date.text()) > len(other.text()):
-		s.refuse("%v is longer than %v, so they are never equal; write substr(%s, 1, %d)", date, other, s.expressionOf(date), len(other.text()))
+		vc.refuse("%v is longer than %v, so they are never equal; write substr(%s, 1, %d)", date, other, vc.expressionOf(date), len(other.text()))
 	case have != want && (date.kind != timeKind || other.kind != timeKind): // checkTextOrder judges two times
-		s.refuse("%v has another form than %v, so they are never equal; write the date in the form of the data", date, other)
+		vc.refuse("%v has another form than %v, so they are never equal; write the date in the form of the data", date, other)
 	}
 }
 
 // checkTimeParts judges parts of times, such as 09:00, 03 and 2026-03, which compare rightly as texts only
 // if they have one layout. It reports whether it found a mistake.
-func (s *statement) checkTimeParts(c flow.Comparison, a, b example) bool {
+func (vc *valueChecker) checkTimeParts(c flow.Comparison, a, b example) bool {
 	isText := func(e example) bool { return e.kind != numberKind && countDigits(e.text()) > 0 }
 	if !isText(a) || !isText(b) || c.Collation != "" && c.Collation != timeOrTextCollation || !layoutsClash(c.Relation, a, b) {
 		return false
 	}
-	s.refuse("%v is compared as text with %v; write both with the same fields and with leading zeros, as in '09:00:00', '03' or '2026-03-31'", a, b)
+	vc.refuse("%v is compared as text with %v; write both with the same fields and with leading zeros, as in '09:00:00', '03' or '2026-03-31'", a, b)
 	return true
 }
 

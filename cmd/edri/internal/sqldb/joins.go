@@ -33,21 +33,27 @@ type queryPlan struct {
 	bounds  int // the conditions that keep rows out of the reads
 }
 
+// joinPlanner makes these additions to one statement.
+type joinPlanner struct {
+	db         *DB
+	keyQueries []keyQuery // by the numbers in the hints
+}
+
 // speedUpJoins returns the statement's SQL with these additions.
-func (s *statement) speedUpJoins(sql string) string {
-	plan, ok := s.planOf(sql)
+func (j *joinPlanner) speedUpJoins(sql string, comparisons []flow.Comparison) string {
+	plan, ok := j.planOf(sql)
 	if !ok || plan.rereads == 0 {
 		return sql
 	}
-	hinted := s.addHints(sql)
-	if better, ok := s.planOf(hinted); ok && better.rereads < plan.rereads && !s.storesAdditions(hinted) {
+	hinted := j.addHints(sql, comparisons)
+	if better, ok := j.planOf(hinted); ok && better.rereads < plan.rereads && !j.storesAdditions(hinted) {
 		sql, plan = hinted, better
 	}
-	return s.addFences(sql, plan)
+	return j.addFences(sql, plan)
 }
 
-func (s *statement) planOf(sql string) (plan queryPlan, ok bool) {
-	rows, err := s.db.query("explain query plan " + sql)
+func (j *joinPlanner) planOf(sql string) (plan queryPlan, ok bool) {
+	rows, err := j.db.query("explain query plan " + sql)
 	repeats := map[string]bool{} // by the id of a line: its next child runs many times
 	for _, row := range rows {
 		id, parent, detail := row[0], row[1], row[3]
@@ -84,15 +90,15 @@ func (before queryPlan) gainsByFence(after queryPlan) bool {
 }
 
 // storesAdditions reports whether an addition would become a part of a column's name in a new table.
-func (s *statement) storesAdditions(sql string) bool {
-	code, _ := s.db.bytecode(sql)
+func (j *joinPlanner) storesAdditions(sql string) bool {
+	code, _ := j.db.bytecode(sql)
 	return slices.ContainsFunc(code, func(in flow.Instruction) bool {
 		return in.Op == "String8" && (strings.Contains(in.P4, keyFunction) || strings.Contains(in.P4, fenceEnd))
 	})
 }
 
-func (s *statement) addHints(sql string) string {
-	for _, c := range s.uses.Comparisons {
+func (j *joinPlanner) addHints(sql string, comparisons []flow.Comparison) string {
+	for _, c := range comparisons {
 		if c.Relation == flow.Equal && !slices.Contains(keyCollations, c.Collation) {
 			return sql
 		}
@@ -100,7 +106,7 @@ func (s *statement) addHints(sql string) string {
 	statements, _ := split(sql)
 	for _, sides := range slices.Backward(statements[0].equalities()) {
 		end := sides[1].end()
-		sql = sql[:end] + s.hintsFor(sql, sides[0], sides[1]) + s.hintsFor(sql, sides[1], sides[0]) + sql[end:]
+		sql = sql[:end] + j.hintsFor(sql, sides[0], sides[1]) + j.hintsFor(sql, sides[1], sides[0]) + sql[end:]
 	}
 	return sql
 }
@@ -139,7 +145,7 @@ func (ts tokens) isPlain() bool {
 
 // hintsFor returns the hints with which the table of one side can look the other side up, one for each column of the
 // first side. It returns "" unless that side depends on exactly one table, and the other side varies.
-func (s *statement) hintsFor(sql string, own, other tokens) (hints string) {
+func (j *joinPlanner) hintsFor(sql string, own, other tokens) (hints string) {
 	text := func(ts tokens) string { return sql[ts[0].at:ts.end()] }
 	columns := own.columns()
 	if len(columns) == 0 || len(other.columns()) == 0 {
@@ -148,14 +154,14 @@ func (s *statement) hintsFor(sql string, own, other tokens) (hints string) {
 	var parameters []string
 	for i, column := range columns {
 		parameters = append(parameters, fmt.Sprintf("?%d as %s", i+1, column[len(column)-1].text))
-		hints += fmt.Sprintf(" and %s match %s(%d, %d, %s) ", text(column), keyFunction, len(s.keyQueries), i, text(other))
+		hints += fmt.Sprintf(" and %s match %s(%d, %d, %s) ", text(column), keyFunction, len(j.keyQueries), i, text(other))
 	}
 	query := fmt.Sprintf("select %s from (select %s) %s", text(own), strings.Join(parameters, ", "), columns[0][0].text)
-	code, err := s.db.bytecode(query)
+	code, err := j.db.bytecode(query)
 	if err != nil || slices.ContainsFunc(code, func(in flow.Instruction) bool { return in.Op == "AggStep" }) {
 		return ""
 	}
-	s.keyQueries = append(s.keyQueries, keyQuery{query, len(columns)})
+	j.keyQueries = append(j.keyQueries, keyQuery{query, len(columns)})
 	return hints
 }
 
@@ -179,7 +185,7 @@ func (t token) isName() bool {
 }
 
 // addFences tries each view and subquery, and keeps the fences by which the plan gains.
-func (s *statement) addFences(sql string, plan queryPlan) string {
+func (j *joinPlanner) addFences(sql string, plan queryPlan) string {
 	statements, _ := split(sql)
 	tables := statements[0].fenceable()
 	tail := len(sql) // the text before this offset has no fence
@@ -194,7 +200,7 @@ func (s *statement) addFences(sql string, plan queryPlan) string {
 		}
 		for _, alias := range aliases {
 			trial := sql[:table[0].at] + fenceStart + name + fenceEnd + alias + sql[table.end():]
-			if better, ok := s.planOf(trial); ok && plan.gainsByFence(better) && !s.storesAdditions(trial) {
+			if better, ok := j.planOf(trial); ok && plan.gainsByFence(better) && !j.storesAdditions(trial) {
 				sql, plan, tail = trial, better, table[0].at
 				break
 			}

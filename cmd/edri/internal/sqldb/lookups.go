@@ -120,13 +120,13 @@ func (s *statement) addHint(hints []hint, column int, text string) ([]hint, erro
 	}
 	n, errQuery := strconv.Atoi(parts[1])
 	parameter, errParameter := strconv.Atoi(parts[2])
-	if errQuery != nil || errParameter != nil || n < 0 || n >= len(s.keyQueries) {
+	if errQuery != nil || errParameter != nil || n < 0 || n >= len(s.joins.keyQueries) {
 		return nil, errMatch
 	}
-	i := slices.IndexFunc(hints, func(h hint) bool { return h.query == &s.keyQueries[n] })
+	i := slices.IndexFunc(hints, func(h hint) bool { return h.query == &s.joins.keyQueries[n] })
 	if i < 0 {
 		i = len(hints)
-		hints = append(hints, hint{query: &s.keyQueries[n], columns: map[int]int{}, key: parts[3]})
+		hints = append(hints, hint{query: &s.joins.keyQueries[n], columns: map[int]int{}, key: parts[3]})
 	}
 	hints[i].columns[parameter] = column
 	return hints, nil

@@ -102,7 +102,7 @@ func (s *statement) explain(err error) error {
 func (s *statement) hint(kind, name string) string {
 	switch {
 	case kind == "no such table":
-		return "the tables are " + strings.Join(s.names(tableNames), ", ")
+		return "the tables are " + strings.Join(s.db.names(tableNames), ", ")
 	case kind == "no such function" && (token{text: name}).is("stddev", "stdev", "std", "variance"):
 		return "write stddev_samp or var_samp for a sample, and stddev_pop or var_pop for a population"
 	case kind == "no such column" && strings.HasSuffix("."+name, "."+timeOrStamp):
@@ -110,7 +110,7 @@ func (s *statement) hint(kind, name string) string {
 	case kind == "no such column" && (strings.HasSuffix("."+name, "."+runDuration) || strings.HasSuffix("."+name, "."+runState)):
 		return "select * leaves out " + runDuration + " and " + runState + " of runs; name them there"
 	case kind == "no such function":
-		return suggest(name, s.names("select distinct name from pragma_function_list"), "this is SQLite's SQL, with functions such as date(time) and datetime('now')")
+		return suggest(name, s.db.names("select distinct name from pragma_function_list"), "this is SQLite's SQL, with functions such as date(time) and datetime('now')")
 	case kind == "no such column":
 		return s.columnHint(name)
 	case kind == "ambiguous column name":
@@ -135,9 +135,9 @@ func (s *statement) columnHint(name string) string {
 		return fmt.Sprintf("write data->>'$.%s'", path)
 	}
 	var columns []string
-	for _, table := range s.names(tableNames) {
+	for _, table := range s.db.names(tableNames) {
 		if s.words.has(strings.ToLower(table)) {
-			columns = append(columns, s.names("select name from pragma_table_info(?)", table)...)
+			columns = append(columns, s.db.names("select name from pragma_table_info(?)", table)...)
 		}
 	}
 	bare := strings.Trim(name, `"`)
@@ -159,8 +159,8 @@ func (s *statement) columnHint(name string) string {
 }
 
 // names returns the first column of a query.
-func (s *statement) names(sql string, args ...any) (names []string) {
-	rows, _ := s.db.query(sql, args...) // only a hint depends on it
+func (db *DB) names(sql string, args ...any) (names []string) {
+	rows, _ := db.query(sql, args...) // only a hint depends on it
 	for _, row := range rows {
 		names = append(names, row[0])
 	}

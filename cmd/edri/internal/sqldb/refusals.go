@@ -55,15 +55,15 @@ func (s *statement) refuse(format string, args ...any) {
 }
 
 // expressionOf returns the SQL that gives an example, or "..." if the value is computed.
-func (s *statement) expressionOf(e example) string {
+func (vc *valueChecker) expressionOf(e example) string {
 	_, column, isColumn := strings.Cut(e.from.name, ".")
 	switch {
 	case e.from.constant:
 		return sqlite3.Quote(e.value)
 	case strings.HasPrefix(e.from.name, "'"):
-		for i, t := range s.withViews {
-			if t.text == e.from.name && s.withViews.get(i-1).is("->>") && !s.withViews.get(i-2).is(")") {
-				return s.withViews[s.withViews.startOfPath(i-1) : i+1].String()
+		for i, t := range vc.withViews {
+			if t.text == e.from.name && vc.withViews.get(i-1).is("->>") && !vc.withViews.get(i-2).is(")") {
+				return vc.withViews[vc.withViews.startOfPath(i-1) : i+1].String()
 			}
 		}
 		return "data->>" + e.from.name
@@ -74,8 +74,8 @@ func (s *statement) expressionOf(e example) string {
 }
 
 // advise says how to make numbers or times of an example's source. It gives an expression only if that converts all examples.
-func (s *statement) advise(e example, wanted valueKind) string {
-	sql := s.expressionOf(e)
+func (vc *valueChecker) advise(e example, wanted valueKind) string {
+	sql := vc.expressionOf(e)
 	var texts []string
 	for _, other := range e.from.examples {
 		if placeholder().MatchString(other.text()) {

@@ -93,7 +93,7 @@ func readRuns(s *statement, chosen selection) iter.Seq2[client.Run, error] {
 		switch {
 		case !ok:
 		case c.column == "status" && !slices.Contains(statuses, workflows.Status(text)):
-			s.warnOfStatus(text)
+			warnOfStatus(s.warn, text)
 		case event.CheckName(c.column, text) == nil:
 			parts = append(parts, c.column+" = "+explain.FilterText(text))
 		}

@@ -11,6 +11,7 @@ import (
 
 // sources has the sources of a statement's operands.
 type sources struct {
+	db *DB
 	// handles has the names of the virtual tables, by their handles in the bytecode.
 	handles map[string]string
 	// live has the sources that meet values while the statement runs: 'PATH' and TABLE.COLUMN.
@@ -35,67 +36,8 @@ func (db *DB) bytecode(sql string) (code []flow.Instruction, err error) {
 	return code, err
 }
 
-// analyze finds the statement's uses of values, and prepares their sources. It returns the SQL to run.
-func (s *statement) analyze(sql string) (string, error) {
-	if s.words[0].is("explain", "pragma") {
-		return sql, nil
-	}
-	if !s.words.has("select", "update", "delete") {
-		return s.joinDifferences(sql), nil
-	}
-	code, err := s.db.bytecode(sql)
-	if err != nil {
-		return "", err
-	}
-	s.sources = sources{live: map[string]*source{}, stored: map[[3]int]*storedColumn{}, computed: map[*flow.Origin]*source{}}
-	s.withViews = s.wordsWithViews()
-	sql, s.uses = s.collate(sql, s.usesOf(code))
-	for _, c := range s.uses.Comparisons {
-		s.watch(c.Left, c.Right)
-		s.noteConstants(c, c.Left, c.Right)
-		s.noteConstants(c, c.Right, c.Left)
-	}
-	for _, call := range s.uses.Calls {
-		if isJudged(call.Name) || isPattern(call.Name) || call.Name == "length" || call.Name == "sum" || call.Name == "avg" {
-			s.watch(call.Args...)
-		}
-		for _, in := range slices.Concat(call.Args...) {
-			if isPattern(call.Name) && s.observed(in.Origin) != nil {
-				s.observed(in.Origin).matched = true
-			}
-			if call.Name == "typeof" && s.observed(in.Origin) != nil {
-				s.observed(in.Origin).typeTested = true
-			}
-		}
-	}
-	s.watch(s.uses.Rows...)
-	s.watch(s.uses.Conditions)
-	s.clusterColumns(s.nullTests())
-	return s.speedUpJoins(s.adaptToZone(sql)), nil
-}
-
-func (s *statement) usesOf(code []flow.Instruction) flow.Uses {
-	return flow.Analyze(code, s.withViews.count("order"))
-}
-
-// wordsWithViews returns the tokens of the statement and of the views that it reads.
-func (s *statement) wordsWithViews() tokens {
-	words := slices.Clone(s.words)
-	views, _ := s.db.query(`select name, sql from sqlite_schema where type = 'view'
-		union all select name, sql from sqlite_temp_schema where type = 'view'`) // only checks depend on it
-	for {
-		i := slices.IndexFunc(views, func(view []string) bool { return words.readsTable(view[0]) })
-		if i < 0 {
-			return words
-		}
-		definition, _ := split(views[i][1])
-		words = append(words, definition[0]...)
-		views = slices.Delete(views, i, i+1)
-	}
-}
-
 // watch creates the sources of operands, so that they meet the statement's values.
-func (s *statement) watch(operands ...flow.Operand) {
+func (s *sources) watch(operands ...flow.Operand) {
 	for _, in := range slices.Concat(operands...) {
 		if s.observed(in.Origin) == nil && in.Kind == flow.Virtual {
 			for _, arg := range slices.Concat(in.Args...) {
@@ -106,7 +48,7 @@ func (s *statement) watch(operands ...flow.Operand) {
 }
 
 // noteConstants tells the sources on one side of a comparison about the constants on the other side.
-func (s *statement) noteConstants(c flow.Comparison, values, constants flow.Operand) {
+func (s *sources) noteConstants(c flow.Comparison, values, constants flow.Operand) {
 	for _, in := range values {
 		from := s.observed(in.Origin)
 		if from == nil {
@@ -128,7 +70,7 @@ func (s *statement) noteConstants(c flow.Comparison, values, constants flow.Oper
 }
 
 // observed returns the source of a column or a path, and nil for any other origin.
-func (s *statement) observed(o *flow.Origin) *source {
+func (s *sources) observed(o *flow.Origin) *source {
 	var fresh source
 	switch {
 	case o.Kind == flow.Stored:
@@ -140,45 +82,45 @@ func (s *statement) observed(o *flow.Origin) *source {
 	default:
 		return nil
 	}
-	if s.sources.live[fresh.name] == nil {
+	if s.live[fresh.name] == nil {
 		fresh.zone = s.db.zone
-		s.sources.live[fresh.name] = &fresh
+		s.live[fresh.name] = &fresh
 	}
-	return s.sources.live[fresh.name]
+	return s.live[fresh.name]
 }
 
 func isConstant(o flow.Operand) bool { return len(o) == 1 && o[0].Kind == flow.Constant }
 
 // tableOf returns the name of an origin's virtual table, or "".
-func (s *statement) tableOf(o *flow.Origin) string {
-	if s.sources.handles == nil {
-		s.sources.handles = map[string]string{}
+func (s *sources) tableOf(o *flow.Origin) string {
+	if s.handles == nil {
+		s.handles = map[string]string{}
 		for _, name := range []string{"steps", "events", "keys", "runs", "json_each", "generate_series(1, 1)"} {
 			code, _ := s.db.bytecode("select 1 from " + name) // if a view of the caller hides steps, the later names correct its handles
 			for _, in := range code {
 				if in.Op == "VOpen" {
-					s.sources.handles[in.P4], _, _ = strings.Cut(name, "(")
+					s.handles[in.P4], _, _ = strings.Cut(name, "(")
 				}
 			}
 		}
 	}
-	return s.sources.handles[o.Name]
+	return s.handles[o.Name]
 }
 
 // sourceOf returns the source of any origin. The results of calls are known only after the statement has run.
-func (s *statement) sourceOf(o *flow.Origin) *source {
+func (s *sources) sourceOf(o *flow.Origin) *source {
 	if from := s.observed(o); from != nil {
 		return from
 	}
-	if s.sources.computed[o] == nil {
-		s.sources.computed[o] = &source{name: o.Name, zone: s.db.zone}
-		s.compute(o, s.sources.computed[o])
+	if s.computed[o] == nil {
+		s.computed[o] = &source{name: o.Name, zone: s.db.zone}
+		s.compute(o, s.computed[o])
 	}
-	return s.sources.computed[o]
+	return s.computed[o]
 }
 
 // examplesOf returns examples of an operand's values. Of a long list of constants, it keeps one of each form.
-func (s *statement) examplesOf(o flow.Operand) (list []example) {
+func (s *sources) examplesOf(o flow.Operand) (list []example) {
 	forms := map[form]bool{}
 	for _, in := range o {
 		for _, e := range s.sourceOf(in.Origin).examples {
@@ -211,4 +153,22 @@ func (db *DB) feed(to *source, sql string, args ...example) {
 	for stmt.Step() && stmt.Columns(row...) == nil {
 		to.meet(row[0])
 	}
+}
+
+// clusterColumns returns the sources of the inputs that are columns of the cluster's tables. It creates missing sources.
+func (s *sources) clusterColumns(o flow.Operand) (list []*source) {
+	for _, in := range o {
+		if in.Kind == flow.Virtual && s.observed(in.Origin) != nil {
+			list = append(list, s.observed(in.Origin))
+		}
+	}
+	return list
+}
+
+// nameOf is the same for an input in each variant of the statement.
+func (s *sources) nameOf(in flow.Input) string {
+	if from := s.observed(in.Origin); from != nil {
+		return from.name
+	}
+	return fmt.Sprint(in.Name, in.Value)
 }

@@ -35,7 +35,7 @@ func isJudged(name string) bool {
 func isPattern(name string) bool { return name == "like" || name == "glob" }
 
 // compute gives a source examples of an origin that is neither a column nor a path. An unknown function gives none.
-func (s *statement) compute(o *flow.Origin, to *source) {
+func (s *sources) compute(o *flow.Origin, to *source) {
 	invent := func(name string, small, large any) {
 		to.name = name
 		to.invented = true
@@ -68,7 +68,7 @@ func (s *statement) compute(o *flow.Origin, to *source) {
 }
 
 // exampleCalls returns lists of arguments in which each example of each argument occurs.
-func (s *statement) exampleCalls(o *flow.Origin) [][]example {
+func (s *sources) exampleCalls(o *flow.Origin) [][]example {
 	var all [][]example
 	count := 1
 	for _, arg := range o.Args {

@@ -22,13 +22,13 @@ type storedColumn struct {
 	query string // selects the values as v; empty if the column has no name
 }
 
-func (s *statement) storedColumn(o *flow.Origin) *storedColumn {
+func (s *sources) storedColumn(o *flow.Origin) *storedColumn {
 	key := [3]int{o.Database, o.Root, o.Column}
-	if known := s.sources.stored[key]; known != nil {
+	if known := s.stored[key]; known != nil {
 		return known
 	}
 	c := &storedColumn{source: source{zone: s.db.zone}}
-	s.sources.stored[key] = c
+	s.stored[key] = c
 	quote := sqlite3.QuoteIdentifier
 	schema := s.db.conn.DBName(o.Database)
 	rows, _ := s.db.query("select name, tbl_name from "+quote(schema)+".sqlite_schema where rootpage = ?", o.Root)
@@ -36,8 +36,8 @@ func (s *statement) storedColumn(o *flow.Origin) *storedColumn {
 		return c
 	}
 	table := rows[0][1]
-	ofTable := s.names("select name from pragma_table_xinfo(?, ?) where hidden != 2", table, schema) // 2: not stored
-	columns := s.names("select name from pragma_index_xinfo(?, ?)", rows[0][0], schema)
+	ofTable := s.db.names("select name from pragma_table_xinfo(?, ?) where hidden != 2", table, schema) // 2: not stored
+	columns := s.db.names("select name from pragma_index_xinfo(?, ?)", rows[0][0], schema)
 	if len(columns) == 0 {
 		columns = ofTable
 	}
@@ -54,8 +54,8 @@ func (s *statement) storedColumn(o *flow.Origin) *storedColumn {
 }
 
 // readStoredColumns examines as many rows as a statement can have read in its steps. A lookup in a large table stays quick.
-func (s *statement) readStoredColumns(steps int) {
-	for _, c := range s.sources.stored {
+func (s *sources) readStoredColumns(steps int) {
+	for _, c := range s.stored {
 		if c.query == "" {
 			continue
 		}

@@ -68,14 +68,16 @@ type statement struct {
 	isCulprit func(data []byte) bool
 	summed    string // the last value of sum or avg that is no number, in quotes
 
-	keyQueries []keyQuery     // by the numbers in the hints
-	repeated   map[string]any // each is a *repeatedRead
-	keptBytes  int
+	joins     joinPlanner
+	repeated  map[string]any // each is a *repeatedRead
+	keptBytes int
 }
 
 // execute runs one statement of a script.
 func (db *DB) execute(ctx context.Context, script string, words tokens, out Output) error {
 	s := &statement{db: db, script: script, words: words, began: time.Now(), reporter: db.newReporter(), paths: map[string]*jsonPath{}}
+	s.sources.db = db
+	s.joins.db = db
 	s.selected = map[streams]bool{}
 	s.repeated = map[string]any{}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
@@ -146,10 +148,10 @@ func (s *statement) run(out Output) (err error) {
 	if err := s.copyRows(stmt, columns, out); err != nil {
 		return err
 	}
-	s.readStoredColumns(stmt.Status(sqlite3.STMTSTATUS_VM_STEP, false))
+	s.sources.readStoredColumns(stmt.Status(sqlite3.STMTSTATUS_VM_STEP, false))
 	s.checkWheres()
 	s.checkPaths()
-	s.checkValues()
+	s.valueChecker().checkValues()
 	if s.ctx.Err() != nil {
 		return context.Cause(s.ctx)
 	}

@@ -107,5 +107,5 @@ func (s *statement) dropsAbsentSteps() bool {
 	if ts.get(5).is(".") {
 		schema = ts[4].unquoted()
 	}
-	return len(s.names("select name from pragma_table_list where name like 'steps' and schema like ?", schema)) == 0
+	return len(s.db.names("select name from pragma_table_list where name like 'steps' and schema like ?", schema)) == 0
 }

@@ -16,15 +16,30 @@ const maxTrials = 200
 
 const collateClause = " collate " + timeOrTextCollation + " "
 
+// timeCollator adds the collation of times to a statement's SQL.
+type timeCollator struct {
+	db      *DB
+	sources *sources
+	orders  int // how often the statement and its views have the word "order"
+}
+
+func (s *statement) collator() timeCollator {
+	return timeCollator{s.db, &s.sources, s.withViews.count("order")}
+}
+
+func (tc timeCollator) usesOf(code []flow.Instruction) flow.Uses {
+	return flow.Analyze(code, tc.orders)
+}
+
 // storesCollation reports whether an instruction writes the collation to the file's schema, where other programs would
 // fail on it. A database in a zone has no file.
-func (s *statement) storesCollation(in flow.Instruction) bool {
-	return s.db.zone.isUTC() && strings.Contains(in.P4, collateClause)
+func (tc timeCollator) storesCollation(in flow.Instruction) bool {
+	return tc.db.zone.isUTC() && strings.Contains(in.P4, collateClause)
 }
 
 // displaces reports whether an addition in a zone takes the place of a collation for words. SQLite passes a written
 // collation on, for example from the condition of a "case" to a comparison of its result.
-func (s *statement) displaces(before, after flow.Uses) bool {
+func (tc timeCollator) displaces(before, after flow.Uses) bool {
 	count := func(uses flow.Uses) (n int) {
 		for _, c := range uses.Comparisons {
 			if c.Collation == "nocase" || c.Collation == "rtrim" {
@@ -33,15 +48,15 @@ func (s *statement) displaces(before, after flow.Uses) bool {
 		}
 		return n
 	}
-	return !s.db.zone.isUTC() && count(after) < count(before)
+	return !tc.db.zone.isUTC() && count(after) < count(before)
 }
 
 // collate returns a statement's SQL with these additions, and the uses of that SQL.
-func (s *statement) collate(sql string, uses flow.Uses) (string, flow.Uses) {
-	for _, add := range []func(string, flow.Uses) string{s.collateTimes, s.collateArms, s.collateSorts} {
+func (tc timeCollator) collate(sql string, uses flow.Uses) (string, flow.Uses) {
+	for _, add := range []func(string, flow.Uses) string{tc.collateTimes, tc.collateArms, tc.collateSorts} {
 		if collated := add(sql, uses); collated != sql {
-			if code, err := s.db.bytecode(collated); err == nil {
-				sql, uses = collated, s.usesOf(code)
+			if code, err := tc.db.bytecode(collated); err == nil {
+				sql, uses = collated, tc.usesOf(code)
 			}
 		}
 	}
@@ -50,11 +65,11 @@ func (s *statement) collate(sql string, uses flow.Uses) (string, flow.Uses) {
 
 // collateTimes adds the collation to operators. Bytecode does not tell an operator's place in the
 // text, so it tries each operator, and looks at which comparison gets the collation.
-func (s *statement) collateTimes(sql string, uses flow.Uses) string {
+func (tc timeCollator) collateTimes(sql string, uses flow.Uses) string {
 	wanted := map[[2]string]bool{}
 	for _, c := range uses.Comparisons {
 		if c.Collation == "" && c.Relation != flow.Matched {
-			for _, pair := range s.unlikeTimes(c) {
+			for _, pair := range tc.unlikeTimes(c) {
 				wanted[pair] = true
 			}
 		}
@@ -63,17 +78,17 @@ func (s *statement) collateTimes(sql string, uses flow.Uses) string {
 		return sql
 	}
 	isWanted := func(c flow.Comparison) bool {
-		return c.Collation == timeOrTextCollation && slices.ContainsFunc(s.unlikeTimes(c), func(pair [2]string) bool { return wanted[pair] })
+		return c.Collation == timeOrTextCollation && slices.ContainsFunc(tc.unlikeTimes(c), func(pair [2]string) bool { return wanted[pair] })
 	}
 	collated := sql
 	statements, _ := split(sql)
 	places := statements[0].comparisons()
 	for _, at := range slices.Backward(places[:min(len(places), maxTrials)]) {
-		code, err := s.db.bytecode(sql[:at] + collateClause + sql[at:])
-		if err != nil || slices.ContainsFunc(code, s.storesCollation) {
+		code, err := tc.db.bytecode(sql[:at] + collateClause + sql[at:])
+		if err != nil || slices.ContainsFunc(code, tc.storesCollation) {
 			continue
 		}
-		if after := s.usesOf(code); slices.ContainsFunc(after.Comparisons, isWanted) && !s.displaces(uses, after) {
+		if after := tc.usesOf(code); slices.ContainsFunc(after.Comparisons, isWanted) && !tc.displaces(uses, after) {
 			collated = collated[:at] + collateClause + collated[at:]
 		}
 	}
@@ -81,10 +96,10 @@ func (s *statement) collateTimes(sql string, uses flow.Uses) string {
 }
 
 // collateArms adds the collation to the result columns in which union, intersect or except would match a time as text.
-func (s *statement) collateArms(sql string, uses flow.Uses) string {
+func (tc timeCollator) collateArms(sql string, uses flow.Uses) string {
 	countWrong := func(uses flow.Uses) (n int) {
 		for _, c := range uses.Comparisons {
-			if c.Relation == flow.Matched && c.Collation == "" && len(s.unlikeTimes(c)) > 0 {
+			if c.Relation == flow.Matched && c.Collation == "" && len(tc.unlikeTimes(c)) > 0 {
 				n++
 			}
 		}
@@ -104,8 +119,8 @@ func (s *statement) collateArms(sql string, uses flow.Uses) string {
 	}
 	for _, end := range slices.Backward(ends[:min(len(ends), maxTrials)]) {
 		trial := sql[:end.at] + collateClause + sql[end.at:]
-		code, err := s.db.bytecode(trial)
-		if err != nil || slices.ContainsFunc(code, s.storesCollation) {
+		code, err := tc.db.bytecode(trial)
+		if err != nil || slices.ContainsFunc(code, tc.storesCollation) {
 			continue
 		}
 		if left := countWrong(flow.Analyze(code, 0)); left < wrong {
@@ -117,10 +132,10 @@ func (s *statement) collateArms(sql string, uses flow.Uses) string {
 
 // collateSorts adds the collation to the terms of "order by", min and max that would sort a zone's times as text.
 // That is right, except in an hour that the clock repeats.
-func (s *statement) collateSorts(sql string, uses flow.Uses) string {
+func (tc timeCollator) collateSorts(sql string, uses flow.Uses) string {
 	count := func(uses flow.Uses, collation string) (n int) {
 		for _, c := range uses.Comparisons {
-			if c.Relation == flow.Sorted && c.Collation == collation && slices.ContainsFunc(c.Left, s.mayRepeat) {
+			if c.Relation == flow.Sorted && c.Collation == collation && slices.ContainsFunc(c.Left, tc.mayRepeat) {
 				n++
 			}
 		}
@@ -134,13 +149,13 @@ func (s *statement) collateSorts(sql string, uses flow.Uses) string {
 	ends := statements[0].sortTerms()
 	for _, end := range slices.Backward(ends[:min(len(ends), maxTrials)]) {
 		// Each term is tried alone, because equal calls of max share one comparison.
-		code, err := s.db.bytecode(sql[:end] + collateClause + sql[end:])
+		code, err := tc.db.bytecode(sql[:end] + collateClause + sql[end:])
 		if err != nil {
 			continue
 		}
-		after := s.usesOf(code)
+		after := tc.usesOf(code)
 		gains := count(after, timeOrTextCollation) > count(uses, timeOrTextCollation)
-		if gains && count(after, timeCollation) >= count(uses, timeCollation) && !s.displaces(uses, after) {
+		if gains && count(after, timeCollation) >= count(uses, timeCollation) && !tc.displaces(uses, after) {
 			collated = collated[:end] + collateClause + collated[end:]
 		}
 	}
@@ -169,27 +184,27 @@ func (ts tokens) sortTerms() (ends []int) {
 }
 
 // mayRepeat reports whether an input shows the clock of a zone, and so may have a time with an offset among its times.
-func (s *statement) mayRepeat(in flow.Input) bool {
-	return !s.db.zone.isUTC() && (in.Name == "datetime" || s.hasOwnTimes(in))
+func (tc timeCollator) mayRepeat(in flow.Input) bool {
+	return !tc.db.zone.isUTC() && (in.Name == "datetime" || tc.hasOwnTimes(in))
 }
 
 // unlikeTimes returns the names of the inputs where a comparison has a time in timeLayout, and a value that may have another form.
 // In a zone, a time of the same form may be in the other pass of a repeated hour.
-func (s *statement) unlikeTimes(c flow.Comparison) (pairs [][2]string) {
+func (tc timeCollator) unlikeTimes(c flow.Comparison) (pairs [][2]string) {
 	add := func(times, others flow.Operand, datesFit bool) {
 		for _, own := range times {
-			repeats := c.Relation == flow.Less && s.mayRepeat(own)
-			if !repeats && !s.hasOwnTimes(own) {
+			repeats := c.Relation == flow.Less && tc.mayRepeat(own)
+			if !repeats && !tc.hasOwnTimes(own) {
 				continue
 			}
 			for _, other := range others {
 				text, _ := other.Value.(string)
 				f := formOf(text)
 				isDate := f.isDate() || other.Name == "date" || other.Name == "current_date"
-				sameForm := s.hasOwnTimes(other) || f.isOwnTime()
+				sameForm := tc.hasOwnTimes(other) || f.isOwnTime()
 				fits := sameForm && !repeats || datesFit && isDate || other.Kind == flow.Constant && f.kind != timeKind
 				if !fits {
-					pairs = append(pairs, [2]string{s.nameOf(own), s.nameOf(other)})
+					pairs = append(pairs, [2]string{tc.sources.nameOf(own), tc.sources.nameOf(other)})
 				}
 			}
 		}
@@ -201,20 +216,12 @@ func (s *statement) unlikeTimes(c flow.Comparison) (pairs [][2]string) {
 	return pairs
 }
 
-func (s *statement) hasOwnTimes(in flow.Input) bool {
-	if from := s.observed(in.Origin); from != nil {
+func (tc timeCollator) hasOwnTimes(in flow.Input) bool {
+	if from := tc.sources.observed(in.Origin); from != nil {
 		return from.ownTimes
 	}
 	addsZeros := func(arg flow.Input) bool { return strings.HasPrefix(strings.ToLower(fmt.Sprint(arg.Value)), "subsec") }
 	return in.Name == "current_timestamp" || in.Name == "datetime" && !slices.ContainsFunc(slices.Concat(in.Args...), addsZeros)
-}
-
-// nameOf is the same for an input in each variant of the statement.
-func (s *statement) nameOf(in flow.Input) string {
-	if from := s.observed(in.Origin); from != nil {
-		return from.name
-	}
-	return fmt.Sprint(in.Name, in.Value)
 }
 
 // comparisons returns the offsets of the operators that may compare, unless the statement gives them a collation.

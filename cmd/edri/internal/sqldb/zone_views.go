@@ -19,7 +19,7 @@ func (s *statement) adaptToZone(sql string) string {
 	if err != nil { // a view may name a table that does not exist yet
 		return s.joinDifferences(sql)
 	}
-	adapted, _ := s.collate(query, s.usesOf(code))
+	adapted, _ := s.collator().collate(query, s.collator().usesOf(code))
 	adapted = s.joinDifferences(adapted)
 	if names := s.columnList(query); names != s.columnList(adapted) {
 		adapted = "with edri_rows(" + names + ") as (" + adapted + ") select * from edri_rows"
