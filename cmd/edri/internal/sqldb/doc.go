@@ -12,7 +12,7 @@
 //  5. Time columns compare as times (times.go), and so do their copies (times_collate.go).
 //     Neither ->> nor sum rounds its input in silence (extract.go, sum.go).
 //  6. A statement that misreads values fails before Output.End (refusals.go). Package flow finds the origins of each
-//     operand, the origins keep examples of their values (sources.go), and doubts.go judges the examples.
+//     operand, the origins keep examples of their values (sources.go), and value_checks.go judges the examples.
 //  7. A time without an offset shows the clock of one zone, in columns, comparisons and functions alike (zone.go).
 //  8. The additions that speed up a join change no result (joins.go).
 package sqldb

@@ -7,7 +7,7 @@ import (
 )
 
 // This file finds the mistakes with kinds of values that a statement's tokens show, before it runs.
-// For the mistakes that depend on the data, see doubts.go.
+// For the mistakes that depend on the data, see value_checks.go.
 
 func (t token) isNumber() bool { return strings.IndexAny(t.text, "0123456789") == 0 }
 
