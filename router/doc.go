@@ -58,7 +58,7 @@
 //
 // Effect ids are derived from a key that is stored for each generation. Their format, called the form, is stored for
 // each range of positions (internal/effectid/keys.go). The leader commits a form before using it, and never changes the form of an event
-// that a member may have received (lead_ids.go). Key and form together are called a recipe. A dead letter keeps its
+// that a member may have received (internal/leader/effect_ids.go). Key and form together are called a recipe. A dead letter keeps its
 // recipe, and so its effect id, after a seek.
 //
 // # Invariants
@@ -86,20 +86,20 @@
 //     one timer, which deletes it.
 //   - The idempotency key of a request expires together with the request's outcome.
 //
-// Unrecorded requests have no rows. The leader keeps them in memory (lead_unrecorded.go, lead_unrecorded_settle.go).
+// Unrecorded requests have no rows. The leader keeps them in memory (internal/leader/unrecorded.go, internal/leader/unrecorded_settle.go).
 // If the leader fails, the caller sends the request to the next leader.
 //
 // All attempts of a run's request share one response, and so do all attempts with one idempotency key (internal/requests/call.go).
 // Purging a request also purges its responses (internal/purge/responses.go).
 //
 // The subscriptions of links forward requests to other clusters. Claims and withdrawals ensure that such a request
-// takes effect in only one cluster (internal/requests/forward.go, lead_forward.go, lead_forward_local_first.go).
+// takes effect in only one cluster (internal/requests/forward.go, internal/leader/forward.go, internal/leader/forward_local_first.go).
 //
 // Another state machine may take a delivery over, as a tunnel does. The event then counts as done. If the delivery is
 // handed back, the event is pending again and keeps its failed attempts. Its ordering key no longer applies
 // (internal/deliveries/hand_back.go).
 //
-// A fetch is a temporary member that receives one batch of deliveries (lead_fetch.go). The events stay reserved after
+// A fetch is a temporary member that receives one batch of deliveries (internal/leader/fetch.go). The events stay reserved after
 // that member has left. Any caller that has their delivery tokens can extend the reservation.
 //
 // # Crashes

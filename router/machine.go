@@ -3,39 +3,34 @@ package router
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/timers"
-	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/router/internal/deliveries"
-	"github.com/edri-io/edri/router/internal/purge"
-	"github.com/edri-io/edri/router/internal/requests"
-	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/machine"
 )
 
-// Machine is the replicated state machine of subscriptions and requests.
-type Machine struct {
-	// Limits holds the size limits against which requests and responses are validated. The default is
-	// event.DefaultLimits. Set it before the node is opened.
-	Limits event.Limits
+// The replicated part of the router, as other state machines use it; see package machine.
+type (
+	Machine     = machine.Machine     // the state machine of subscriptions and requests
+	Ender       = machine.Ender       // a state machine that is told when requests end
+	RequestEnd  = machine.RequestEnd  // how a request has ended
+	CallAttempt = machine.CallAttempt // a request that may be retried
+	Taken       = machine.Taken       // a delivery that another state machine has taken over
+	Return      = machine.Return      // why such a delivery is handed back
+)
 
-	deliveries deliveries.Machine
-	requests   requests.Machine
-	reports    purge.Reports
-}
+// These are the reasons for handing a delivery back.
+const (
+	Unfinished = machine.Unfinished
+	Failed     = machine.Failed
+	Lost       = machine.Lost
+	Rejected   = machine.Rejected
+	Afresh     = machine.Afresh
+)
 
-var _ timers.Owner = (*Machine)(nil)
-
-// NewMachine returns a machine that keeps its retry delays and deadlines in t. It registers the machine with t.
+// NewMachine returns a machine that keeps its retry delays and deadlines in t.
 func NewMachine(t *timers.Table) *Machine {
-	m := &Machine{Limits: event.DefaultLimits()}
-	m.requests = requests.New(t, m)
-	m.deliveries = deliveries.New(t, m, &m.requests)
-	t.Register(m)
-	return m
+	return machine.NewMachine(t)
 }
 
-// Name implements timers.Owner.
-func (m *Machine) Name() string { return rows.Table }
-
-// Fire implements timers.Owner.
-func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
-	return m.deliveries.Fire(tx, t, payload)
+// RightsToDefine returns the permissions that a caller needs to define a subscription.
+func RightsToDefine(name, config []byte) []core.Right {
+	return machine.RightsToDefine(name, config)
 }

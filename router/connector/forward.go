@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/router"
+	"github.com/edri-io/edri/router/internal/views"
 )
 
 const (
@@ -125,7 +125,7 @@ func goneResponse(d *managers.Delivery, detail string) event.Event {
 		correlation = event.String(d.ID)
 	}
 	return event.Event{
-		Source: "/edri/router", Type: d.Type + ".response", DataContentType: "application/problem+json", Data: router.GoneProblem(detail),
+		Source: "/edri/router", Type: d.Type + ".response", DataContentType: "application/problem+json", Data: views.GoneProblem(detail),
 		Extensions: map[string]event.Value{
 			event.AttrKind:        event.String(event.KindResponse),
 			event.AttrCorrelation: correlation,

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/router"
+	"github.com/edri-io/edri/router/internal/views"
 )
 
 const (
@@ -194,7 +195,7 @@ func refusedBy(v *core.View, name string, waiting []tunnelSnapshot) (list []refu
 		return nil, err
 	}
 	for _, t := range waiting {
-		last, isDead, err := router.LastFailure(v, &subscription, t.ID)
+		last, isDead, err := views.LastFailure(v, &subscription, t.ID)
 		if err != nil {
 			return nil, err
 		}

@@ -15,7 +15,7 @@ import (
 
 // A subscription's new filter takes effect at once, so it may drop events that the old filter selected. The state
 // machine cannot read these events, so it only stores the old filter. The leader counts the dropped events
-// (router/lead_filters.go). The state machine then reports each count once, by appending an event.
+// (router/internal/leader/filter_changes.go). The state machine then reports each count once, by appending an event.
 //
 // The last program to start decides the filter, because an old worker that restarts during a deploy sends the same
 // bytes as the first worker of a rollback. Refusing that start would block the rollback. Delivering by both filters

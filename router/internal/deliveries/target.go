@@ -14,7 +14,7 @@ import (
 // A target is a URL to push events to, or a workflow to start or signal. A subscription with a target is delivered like
 // any other: each node joins it as a member (package server). The router only stores the target, lists such
 // subscriptions, and reports their changes. There is one difference: a new leader counts no failed attempt for the
-// pending events of a push (router/lead_load.go).
+// pending events of a push (router/internal/leader/load.go).
 //
 // A config without the field target keeps the stored target, so that older clients do not drop it. An empty target
 // removes the stored target.

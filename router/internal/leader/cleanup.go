@@ -1,0 +1,106 @@
+package leader
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/note"
+	"github.com/edri-io/edri/router/internal/routerop"
+	"github.com/edri-io/edri/router/internal/rows"
+	"github.com/edri-io/edri/router/internal/views"
+)
+
+const (
+	// maxGone is how many dead letters a subscription keeps after retention has deleted their events. If there are
+	// more, the oldest are deleted.
+	maxGone = 100_000
+	// These constants limit the leader's periodic search for dead letters to delete. The search examines no further
+	// subscription after it has read maxForgetLooked rows. It deletes at most maxForgetAtOnce dead letters of one
+	// subscription.
+	maxForgetLooked = 10_000
+	maxForgetAtOnce = 10_000
+)
+
+// sweep proposes to delete the rows that seeks and deleted subscriptions have left behind. It deletes a limited number
+// at each tick.
+func (d *dispatcher) sweep() error {
+	if !d.garbage || d.sweeping {
+		return nil
+	}
+	v := d.node.View()
+	defer v.Close()
+	number, found, err := views.GarbageOf(v)
+	if err != nil {
+		return err
+	}
+	d.garbage = found
+	if !found {
+		return nil
+	}
+	d.sweeping = true
+	d.node.Enqueue(ops.Sweep, routerop.EncodeSweep(number, routerop.MaxSweep), func(err *event.Error) {
+		d.inbox.add(outcome{failed: err != nil, then: func() { d.sweeping = false }})
+	})
+	return nil
+}
+
+// forgetDead proposes to delete dead letters whose events are gone, if a subscription has too many of them. Each call
+// checks some subscriptions, and the next call continues with the others.
+func (d *dispatcher) forgetDead() error {
+	if d.forgetting > 0 {
+		return nil
+	}
+	if len(d.deadToCount) == 0 {
+		d.deadToCount = slices.AppendSeq(d.deadToCount, maps.Values(d.queues))
+	}
+	v := d.node.View()
+	defer v.Close()
+	for looked := 0; looked < maxForgetLooked && len(d.deadToCount) > 0 && d.forgetting == 0; {
+		last := len(d.deadToCount) - 1
+		id := d.deadToCount[last].ID
+		d.deadToCount = d.deadToCount[:last]
+		through, count, err := countGone(v, id, d.keepGone)
+		if err != nil {
+			return err
+		}
+		looked += 1 + count
+		for count -= d.keepGone; count > 0; count -= routerop.MaxForget {
+			d.forgetting++
+			// If the operation fails, a later check finds the dead letters again.
+			d.node.Enqueue(ops.Forget, routerop.EncodeForget(id, through), func(*event.Error) {
+				d.inbox.add(outcome{then: func() { d.forgetting-- }})
+			})
+		}
+	}
+	return nil
+}
+
+// countGone counts the dead letters whose events retention has deleted. A given number of the newest (stay) are to be
+// kept, and the count stops at maxForgetAtOnce beyond that number. The first result is the position of the newest dead
+// letter to delete, or 0 if there is none.
+func countGone(v *core.View, id uint64, stay int) (through event.Position, count int, err error) {
+	it := v.Scan(rows.Table, rows.EventKey(rows.KindDead, id, 0), rows.EventKey(rows.KindDead, id, v.Mark.First), true)
+	defer it.Close()
+	for ; count < stay+maxForgetAtOnce && it.Next(); count++ {
+		if count == stay {
+			through = rows.PositionOf(it.Key())
+		}
+	}
+	return through, count, it.Err()
+}
+
+// forgotten counts and logs the dead letters that a forget operation has deleted.
+func (d *dispatcher) forgotten(n note.Forgotten) {
+	d.counts.forgotten.Add(uint64(n.Count))
+	name := ""
+	for _, q := range d.queues {
+		if q.ID == n.ID {
+			name = q.Config.Name
+		}
+	}
+	d.logger.Warn("a subscription has too many dead letters whose events retention has ended; the oldest are forgotten",
+		"subscription", name, "forgotten", n.Count, "to", uint64(n.To), "most", maxGone)
+}

@@ -1,0 +1,143 @@
+package leader
+
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/router/internal/note"
+)
+
+// note updates the leader's memory from the state machine's change notifications, and from the results of proposed
+// operations.
+func (d *dispatcher) note(notes []any) error {
+	if len(notes) == 0 {
+		return nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := d.node.Now()
+	for _, n := range notes {
+		switch n := n.(type) {
+		case note.Done:
+			d.counts.settled(n.Verb, n.Dead)
+			d.answering.settled(n.Position)
+			d.retryPostponed(n.Position)
+			if q := d.byGeneration[n.Generation]; q != nil {
+				d.counts.took(q.open[n.Position], n.Verb, now)
+				q.attempts.finish(n.Dead)
+				if n.Barrier != 0 {
+					q.addBarrier(n.Position, n.Barrier)
+				}
+				q.done(n.Position)
+				d.enqueue(q)
+			}
+		case note.Skipped:
+			if q := d.byGeneration[n.Generation]; q != nil {
+				q.revoke(q.open[n.Position])
+			}
+		case note.Waiting:
+			d.counts.settled(n.Verb, false)
+			if q := d.byGeneration[n.Generation]; q != nil {
+				d.counts.took(q.open[n.Position], n.Verb, now)
+				q.attempts.Failed++
+				d.failed(q, n)
+			}
+		case note.Ready:
+			if q := d.byGeneration[n.Generation]; q != nil {
+				d.waited(q, n)
+			}
+		case note.Returned:
+			if q := d.byGeneration[n.Generation]; q != nil && q.open[n.Position] == nil {
+				it := &item{position: n.Position, attempts: n.Attempts}
+				q.add(it)
+				d.ready(q, it)
+			}
+		case note.Dismissed:
+			if q := d.byGeneration[n.Generation]; q != nil {
+				q.removeBarrier(n.Position)
+				d.enqueue(q)
+			}
+		case note.Advanced:
+			if q := d.byGeneration[n.Generation]; q != nil {
+				d.advanced(q, n.To)
+			}
+		case note.Lost:
+			if q := d.byGeneration[n.Generation]; q != nil {
+				d.lost(q, n.From, n.To)
+			}
+		case note.Deleted:
+			if q := d.byGeneration[n.Generation]; q != nil && !q.live {
+				// Search for the next match again, so that even a subscription without members moves past these events.
+				d.dropAhead(q)
+				d.enqueue(q)
+			}
+		case note.Forgotten:
+			d.forgotten(n)
+		case note.Subscription:
+			if err := d.changed(n.Name); err != nil {
+				return err
+			}
+			d.inbox.changed()
+		case outcome:
+			if n.failed {
+				d.retries = append(d.retries, n.then)
+			} else {
+				n.then()
+			}
+		case note.Unanswered:
+			d.answering.lookAt(n.Position)
+		case note.Request:
+			// The request has ended. Its callers are woken elsewhere, by waiting.wake.
+			delete(d.answering.open, n.Position)
+			d.retryPostponed(n.Position)
+		case note.Superseded:
+			d.supersede(n)
+		case note.Repeated:
+			d.alarmRepeated(n)
+		case note.Declined:
+			d.retryPostponed(n.Position)
+		case note.Target:
+			// There is nothing to do here, because Leader.observe handles this notification.
+		default:
+			panic(fmt.Sprintf("router: note %T", n))
+		}
+	}
+	return nil
+}
+
+func (d *dispatcher) changed(name string) error {
+	v := d.node.View()
+	defer v.Close()
+	return d.reload(v, name)
+}
+
+// failed updates the leader's memory after a failed attempt was committed.
+func (d *dispatcher) failed(q *queue, n note.Waiting) {
+	it := q.open[n.Position]
+	if it == nil {
+		return
+	}
+	it.attempts = n.Attempts
+	if n.Due != 0 {
+		q.put(it, stateWaiting)
+		if q.isolated == n.Position {
+			q.isolated = 0 // The event now waits for its retry, so the next event that may cause crashes can be tried.
+		}
+		d.enqueue(q) // The failed delivery is no longer in flight, which makes room for another.
+		return
+	}
+	d.ready(q, it)
+}
+
+// waited makes an event ready after its backoff has ended, or after it was redriven.
+func (d *dispatcher) waited(q *queue, n note.Ready) {
+	it := q.open[n.Position]
+	switch {
+	case it == nil:
+		it = &item{position: n.Position, key: n.Key}
+		q.add(it)
+		q.removeBarrier(n.Position)
+	case it.state != stateWaiting:
+		return
+	}
+	d.ready(q, it)
+}

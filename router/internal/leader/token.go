@@ -1,0 +1,34 @@
+package leader
+
+import (
+	"bytes"
+
+	"github.com/edri-io/edri/router/internal/token"
+)
+
+// encodeToken encodes the token that identifies a delivery, in the form that is sent to the member.
+func (d *dispatcher) encodeToken(t token.Token) []byte {
+	b := t.AppendTo(make([]byte, 0, token.Bytes+token.EpochBytes))
+	epoch := d.effectKeys.Lineage.Current()
+	return append(b, epoch[len(epoch)-token.EpochBytes:]...)
+}
+
+// ofThisEpoch reports whether a well-formed delivery token was made in the cluster's current epoch. Before a restore,
+// the token's position may have belonged to a different event.
+func (d *dispatcher) ofThisEpoch(h Held) bool {
+	k, shown := d.effectKeys, h.Token[token.Bytes:]
+	current := k.Lineage[len(k.Lineage)-1]
+	if len(shown) == 0 {
+		// The token predates feature.DeliveryIDs. It is valid only if the cluster reached that level in this epoch.
+		return h.Position <= k.LastBefore && current.After < k.LastBefore
+	}
+	return bytes.HasSuffix(current.Epoch[:], shown)
+}
+
+// tokenOf returns the token that identifies the current delivery of an event.
+func (q *queue) tokenOf(it *item) token.Token {
+	return token.Token{Generation: q.Generation, Attempt: it.lease.attempt, Position: it.position, Term: it.lease.term, Lease: it.lease.number}
+}
+
+// This method reports whether the token identifies the same delivery as the lease.
+func (l *lease) is(t token.Token) bool { return l.term == t.Term && l.number == t.Lease }
