@@ -8,7 +8,6 @@ import (
 	"github.com/edri-io/edri/internal/format/reasons"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/token"
-	"github.com/edri-io/edri/router/internal/views"
 )
 
 func (r *Leader) admits(op uint32) bool {
@@ -33,7 +32,7 @@ func (r *Leader) admit(op uint32, body []byte) *event.Error {
 	case op == ops.SendRequest:
 		return d.admitRequest(body)
 	case op == ops.ClaimRequest:
-		return d.admitClaim(body)
+		return d.links.admitClaim(body)
 	}
 	s, err := routerop.DecodeSettle(body)
 	if err != nil {
@@ -49,19 +48,19 @@ func (d *dispatcher) admitSettle(s *routerop.Settle) *event.Error {
 	if err != nil {
 		return err
 	}
-	if !d.ofThisEpoch(Held{s.Position, s.Token}) {
+	if !d.tokens.ofThisEpoch(Held{s.Position, s.Token}) {
 		return token.Stale("the token of position %d is from before a restore, or of another cluster", s.Position)
 	}
-	q := d.byGeneration[t.Generation]
+	q := d.subs.byGeneration[t.Generation]
 	if q == nil || q.Config.Name != string(s.Name) {
 		return nil // The state machine will reject the operation, unless it repeats an executed commit.
 	}
 	it := q.open[s.Position]
 	switch {
-	case it == nil && s.Position > q.position(d.live):
-		if t.Term < d.term && s.Position <= q.start {
+	case it == nil && s.Position > q.position(d.subs.live):
+		if t.Term < d.tokens.term && s.Position <= q.start {
 			q.claim(s.Position, lease{})
-			d.enqueue(q)
+			d.subs.enqueue(q)
 			return event.Errorf(event.CodeUnavailable, "the leader has not come to position %d yet; ask it again", s.Position)
 		}
 		return event.Errorf(event.CodeInvalid, "position %d was never delivered to subscription %q", s.Position, q.Config.Name)
@@ -69,8 +68,8 @@ func (d *dispatcher) admitSettle(s *routerop.Settle) *event.Error {
 		return nil // The leader does not track the event as unfinished, so the state machine decides the result.
 	case it.state == stateLeased && !it.lease.is(t):
 		return token.Stale("position %d is with another member, or delivered once more", s.Position)
-	case t.Term > d.term:
-		return token.Stale("the token is of term %d, this is %d", t.Term, d.term)
+	case t.Term > d.tokens.term:
+		return token.Stale("the token is of term %d, this is %d", t.Term, d.tokens.term)
 	case it.state != stateLeased && it.blocked:
 		return token.Stale("position %d waits for another of its key", s.Position)
 	case it.state != stateLeased && s.Fails() && d.counted(it, t):
@@ -92,7 +91,7 @@ func (d *dispatcher) admitSettle(s *routerop.Settle) *event.Error {
 		d.holdBriefly(q, it, t)
 	}
 	if s.Position > q.proposed {
-		d.advance(q)
+		d.cursors.advance(q)
 	}
 	return nil
 }
@@ -105,7 +104,7 @@ func (d *dispatcher) admitSettle(s *routerop.Settle) *event.Error {
 func (d *dispatcher) counted(it *item, t token.Token) bool {
 	switch it.state {
 	case stateReady, stateAside, stateUncovered, stateSuspect:
-		return t.Term == d.term || t.IsCounted(it.attempts) || t.Attempt == 0 && it.attempts > 0
+		return t.Term == d.tokens.term || t.IsCounted(it.attempts) || t.Attempt == 0 && it.attempts > 0
 	}
 	return true
 }
@@ -127,8 +126,8 @@ func (d *dispatcher) admitRequest(body []byte) *event.Error {
 	if len(stream) == 0 {
 		stream = h.DefaultStream()
 	}
-	for q := range d.matcher.matching(&h, string(stream), d.node.Now()) {
-		if !d.justDeleted(q) {
+	for q := range d.subs.matcher.matching(&h, string(stream), d.node.Now()) {
+		if !d.subs.justDeleted(q) {
 			return nil
 		}
 	}
@@ -136,28 +135,4 @@ func (d *dispatcher) admitRequest(body []byte) *event.Error {
 		return errBehind()
 	}
 	return event.Errorf(event.CodeNoResponder, "no subscription receives a request of type %s", h.Type)
-}
-
-// justDeleted reports whether q's subscription has been deleted, although the dispatcher has not loaded that change yet.
-func (d *dispatcher) justDeleted(q *queue) bool {
-	if !d.inbox.behind() {
-		return false
-	}
-	v := d.node.View()
-	defer v.Close()
-	_, found, err := views.SubscriptionOf(v, q.Config.Name)
-	return err == nil && !found
-}
-
-// notFound returns the error for an unknown subscription. If the dispatcher has not loaded all subscription changes
-// yet, the subscription may be new. The error then has the code "unavailable", so that the client retries.
-func (d *dispatcher) notFound(name string) *event.Error {
-	if d.inbox.behind() {
-		return errBehind()
-	}
-	return views.NoSubscription(name)
-}
-
-func errBehind() *event.Error {
-	return event.Errorf(event.CodeUnavailable, "the leader has not come to the last change of a subscription yet; ask it again")
 }

@@ -72,19 +72,19 @@ func (r *Leader) watch(name string, to event.Position) (w *watch, held []event.P
 		return nil, nil, err
 	}
 	defer d.mu.Unlock()
-	q := d.queues[name]
+	q := d.subs.queues[name]
 	if q == nil {
-		return nil, nil, d.notFound(name)
+		return nil, nil, d.subs.notFound(name)
 	}
 	w = &watch{name: name, to: to, over: make(chan struct{})}
 	// Trust q only if all subscription changes are loaded. Otherwise q may show the progress from before a seek.
-	if !d.inbox.behind() && w.handledBy(q, d.live) {
+	if !d.inbox.behind() && w.handledBy(q, d.subs.live) {
 		return nil, q.heldUpTo(to), nil
 	}
-	if len(d.watches) >= maxWatches {
+	if len(d.waiters.watches) >= maxWatches {
 		return nil, nil, event.Errorf(event.CodeOverloaded, "%d callers wait for subscriptions, as many as may", maxWatches)
 	}
-	d.watches = append(d.watches, w)
+	d.waiters.watches = append(d.waiters.watches, w)
 	wakeup.Send(d.inbox.wake) // Wake the dispatcher, because the events may have been handled since its last check.
 	return w, nil, nil
 }
@@ -92,7 +92,7 @@ func (r *Leader) watch(name string, to event.Position) (w *watch, held []event.P
 func (r *Leader) unwatch(w *watch) {
 	if d, err := r.leader(); err == nil {
 		defer d.mu.Unlock()
-		d.watches = slices.DeleteFunc(d.watches, func(other *watch) bool { return other == w })
+		d.waiters.watches = slices.DeleteFunc(d.waiters.watches, func(other *watch) bool { return other == w })
 	}
 }
 
@@ -121,13 +121,21 @@ func (q *queue) isAwaited(it *item) bool {
 	return q.heldBy(it) == 0 && (!it.deleted || it.state == stateLeased)
 }
 
+// The type waiters holds the callers that wait until a subscription has handled a position.
+type waiters struct {
+	node Node
+	subs *subscriptions
+
+	watches []*watch
+}
+
 // markDeleted marks the deleted events for which a caller waits, if the subscription is paused or has no members.
 // Other subscriptions skip such events when they try to deliver them. It stops at the first event that still exists.
-func (d *dispatcher) markDeleted(q *queue, w *watch) {
+func (ws *waiters) markDeleted(q *queue, w *watch) {
 	if !q.Paused && len(q.members) > 0 || len(q.open) == 0 {
 		return
 	}
-	v := d.node.View()
+	v := ws.node.View()
 	defer v.Close()
 	journal := v.Journal()
 	if it := q.open[w.checked]; it != nil && q.isAwaited(it) && w.deletions == journal.Deletions() {
@@ -161,18 +169,16 @@ func (q *queue) heldUpTo(to event.Position) (list []event.Position) {
 }
 
 // wakeWatches wakes the callers whose subscriptions have handled the awaited position, or were deleted.
-func (d *dispatcher) wakeWatches() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if len(d.watches) == 0 {
+func (ws *waiters) wakeWatches() {
+	if len(ws.watches) == 0 {
 		return
 	}
-	d.watches = slices.DeleteFunc(d.watches, func(w *watch) bool {
-		q := d.queues[w.name]
+	ws.watches = slices.DeleteFunc(ws.watches, func(w *watch) bool {
+		q := ws.subs.queues[w.name]
 		if q != nil {
-			d.markDeleted(q, w)
+			ws.markDeleted(q, w)
 		}
-		over := q == nil || w.handledBy(q, d.live)
+		over := q == nil || w.handledBy(q, ws.subs.live)
 		if over {
 			close(w.over)
 		}

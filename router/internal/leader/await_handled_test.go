@@ -20,7 +20,7 @@ type handledWait struct {
 func (s *stage) awaits(ctx context.Context, name string, to event.Position) *handledWait {
 	s.Helper()
 	s.d.mu.Lock()
-	before := len(s.d.watches)
+	before := len(s.d.waiters.watches)
 	s.d.mu.Unlock()
 	w := &handledWait{s, make(chan string, 1)}
 	go func() {
@@ -29,7 +29,7 @@ func (s *stage) awaits(ctx context.Context, name string, to event.Position) *han
 	}()
 	for len(w.result) == 0 {
 		s.d.mu.Lock()
-		n := len(s.d.watches)
+		n := len(s.d.waiters.watches)
 		s.d.mu.Unlock()
 		if n > before {
 			break
@@ -107,7 +107,7 @@ func TestAWaitForAPositionEndsWithWhatItWaitsFor(t *testing.T) {
 	w.waits()
 	cancel()
 	w.ends("false[]")
-	if n := len(s.d.watches); n != 0 {
+	if n := len(s.d.waiters.watches); n != 0 {
 		t.Errorf("%d callers are waited for still, want 0", n)
 	}
 
@@ -144,13 +144,13 @@ func TestAWaitEndsWhenAPendingEventOfAnIdleSubscriptionIsPurged(t *testing.T) {
 		k.settle()
 		forPurged := &watch{name: "s", to: 2, over: make(chan struct{})}
 		forKept := &watch{name: "s", to: 3, over: make(chan struct{})}
-		k.d.watches = []*watch{forPurged, forKept}
-		k.d.wakeWatches()
+		k.d.waiters.watches = []*watch{forPurged, forKept}
+		k.d.waiters.wakeWatches()
 		h.Apply(h.planPurge(2).Commit(0))
 		k.settle()
-		k.d.wakeWatches()
-		if len(k.d.watches) != 1 || k.d.watches[0] != forKept {
-			t.Errorf("paused: %v: %d waits go on, want only the wait for the remaining event", paused, len(k.d.watches))
+		k.d.waiters.wakeWatches()
+		if len(k.d.waiters.watches) != 1 || k.d.waiters.watches[0] != forKept {
+			t.Errorf("paused: %v: %d waits go on, want only the wait for the remaining event", paused, len(k.d.waiters.watches))
 		}
 	}
 }

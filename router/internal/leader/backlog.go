@@ -128,7 +128,7 @@ func (r *Leader) addLeaderStatus(generation uint64, list []PendingEvent) {
 		return
 	}
 	defer d.mu.Unlock()
-	q := d.byGeneration[generation]
+	q := d.subs.byGeneration[generation]
 	if q == nil {
 		return
 	}

@@ -102,7 +102,7 @@ func TestACallHasOneEffectWhicheverAttemptsAreAnswered(t *testing.T) {
 		s.run()
 		delivered := len(c.events)
 		s.expectResponse(s.attempt(ids.Hash{1}), "test")
-		if open := len(s.d.queues["clerks"].open); charged != 1 || len(c.events) != delivered || open != 0 {
+		if open := len(s.d.subs.queues["clerks"].open); charged != 1 || len(c.events) != delivered || open != 0 {
 			t.Errorf("seed %d: %d charges, deliveries %v, %d of them unfinished", seed, charged, c.events, open)
 		}
 		s.expectResponse(s.attempt(ids.Hash{2}), "open")

@@ -298,7 +298,7 @@ func TestSubscriptionsDoNotWaitForEachOther(t *testing.T) {
 	}
 	s.wait(2 * checkpointTick) // the cursors of many are written one after the other
 	s.expectState("busy", "cursor 300;;")
-	if q := s.d.queues["stuck"]; len(q.open) != 10 || len(q.ahead) > batchEvents {
+	if q := s.d.subs.queues["stuck"]; len(q.open) != 10 || len(q.ahead) > batchEvents {
 		t.Errorf("the stuck subscription holds %d events and has read %d ahead", len(q.open), len(q.ahead))
 	}
 	s.expectState("idle 7", "cursor 300;;")

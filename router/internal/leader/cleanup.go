@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"log/slog"
 	"maps"
 	"slices"
 
@@ -24,54 +25,72 @@ const (
 	maxForgetAtOnce = 10_000
 )
 
+// The type cleanup deletes the rows of old generations, and surplus dead letters.
+type cleanup struct {
+	node   Node
+	logger *slog.Logger
+	counts *counts
+	inbox  *inbox
+	subs   *subscriptions
+
+	// garbage is true if seeks or deleted subscriptions may have left rows to delete. sweeping is true while an
+	// operation that deletes such rows is in flight.
+	garbage, sweeping bool
+	// The method forgetDead deletes surplus dead letters. These fields hold the subscriptions that it has yet to check,
+	// the number of its operations in flight, and how many dead letters it keeps (maxGone, except in tests).
+	deadToCount []*queue
+	forgetting  int
+	keepGone    int
+}
+
 // sweep proposes to delete the rows that seeks and deleted subscriptions have left behind. It deletes a limited number
 // at each tick.
-func (d *dispatcher) sweep() error {
-	if !d.garbage || d.sweeping {
+func (c *cleanup) sweep() error {
+	if !c.garbage || c.sweeping {
 		return nil
 	}
-	v := d.node.View()
+	v := c.node.View()
 	defer v.Close()
 	number, found, err := views.GarbageOf(v)
 	if err != nil {
 		return err
 	}
-	d.garbage = found
+	c.garbage = found
 	if !found {
 		return nil
 	}
-	d.sweeping = true
-	d.node.Enqueue(ops.Sweep, routerop.EncodeSweep(number, routerop.MaxSweep), func(err *event.Error) {
-		d.inbox.add(outcome{failed: err != nil, then: func() { d.sweeping = false }})
+	c.sweeping = true
+	c.node.Enqueue(ops.Sweep, routerop.EncodeSweep(number, routerop.MaxSweep), func(err *event.Error) {
+		c.inbox.add(outcome{failed: err != nil, then: func() { c.sweeping = false }})
 	})
 	return nil
 }
 
 // forgetDead proposes to delete dead letters whose events are gone, if a subscription has too many of them. Each call
 // checks some subscriptions, and the next call continues with the others.
-func (d *dispatcher) forgetDead() error {
-	if d.forgetting > 0 {
+func (c *cleanup) forgetDead() error {
+	if c.forgetting > 0 {
 		return nil
 	}
-	if len(d.deadToCount) == 0 {
-		d.deadToCount = slices.AppendSeq(d.deadToCount, maps.Values(d.queues))
+	if len(c.deadToCount) == 0 {
+		c.deadToCount = slices.AppendSeq(c.deadToCount, maps.Values(c.subs.queues))
 	}
-	v := d.node.View()
+	v := c.node.View()
 	defer v.Close()
-	for looked := 0; looked < maxForgetLooked && len(d.deadToCount) > 0 && d.forgetting == 0; {
-		last := len(d.deadToCount) - 1
-		id := d.deadToCount[last].ID
-		d.deadToCount = d.deadToCount[:last]
-		through, count, err := countGone(v, id, d.keepGone)
+	for looked := 0; looked < maxForgetLooked && len(c.deadToCount) > 0 && c.forgetting == 0; {
+		last := len(c.deadToCount) - 1
+		id := c.deadToCount[last].ID
+		c.deadToCount = c.deadToCount[:last]
+		through, count, err := countGone(v, id, c.keepGone)
 		if err != nil {
 			return err
 		}
 		looked += 1 + count
-		for count -= d.keepGone; count > 0; count -= routerop.MaxForget {
-			d.forgetting++
+		for count -= c.keepGone; count > 0; count -= routerop.MaxForget {
+			c.forgetting++
 			// If the operation fails, a later check finds the dead letters again.
-			d.node.Enqueue(ops.Forget, routerop.EncodeForget(id, through), func(*event.Error) {
-				d.inbox.add(outcome{then: func() { d.forgetting-- }})
+			c.node.Enqueue(ops.Forget, routerop.EncodeForget(id, through), func(*event.Error) {
+				c.inbox.add(outcome{then: func() { c.forgetting-- }})
 			})
 		}
 	}
@@ -93,14 +112,14 @@ func countGone(v *core.View, id uint64, stay int) (through event.Position, count
 }
 
 // forgotten counts and logs the dead letters that a forget operation has deleted.
-func (d *dispatcher) forgotten(n note.Forgotten) {
-	d.counts.forgotten.Add(uint64(n.Count))
+func (c *cleanup) forgotten(n note.Forgotten) {
+	c.counts.forgotten.Add(uint64(n.Count))
 	name := ""
-	for _, q := range d.queues {
+	for _, q := range c.subs.queues {
 		if q.ID == n.ID {
 			name = q.Config.Name
 		}
 	}
-	d.logger.Warn("a subscription has too many dead letters whose events retention has ended; the oldest are forgotten",
+	c.logger.Warn("a subscription has too many dead letters whose events retention has ended; the oldest are forgotten",
 		"subscription", name, "forgotten", n.Count, "to", uint64(n.To), "most", maxGone)
 }

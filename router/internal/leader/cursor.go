@@ -8,13 +8,23 @@ import (
 	"github.com/edri-io/edri/router/internal/routerop"
 )
 
+// The type cursors commits how far each subscription has scanned the journal.
+type cursors struct {
+	node  Node
+	inbox *inbox
+	subs  *subscriptions
+
+	// These subscriptions have cursors that are not committed yet. Each tick commits some of the cursors.
+	unwritten []*queue
+}
+
 // advance proposes to move the subscription's cursor as far as the leader has scanned, and to store the matched events
 // as pending. Operations that are enqueued afterwards may acknowledge these events.
 //
 // The events are stored once the state machine sends note.Advanced. If one such proposal is rejected, the later
 // proposals have no effect either, and the leader repeats them all.
-func (d *dispatcher) advance(q *queue) {
-	to := q.position(d.live)
+func (c *cursors) advance(q *queue) {
+	to := q.position(c.subs.live)
 	if n := len(q.fresh); n > 0 {
 		// q.position does not yet include the event that the leader is processing. Include it, because the leader may
 		// be about to skip it.
@@ -27,8 +37,8 @@ func (d *dispatcher) advance(q *queue) {
 	q.fresh = nil
 	q.proposed = to
 	chain := q.chain
-	d.node.Enqueue(ops.Advance, body, func(err *event.Error) {
-		d.inbox.add(outcome{failed: err != nil, then: func() { d.advanceEnded(q, chain, to) }})
+	c.node.Enqueue(ops.Advance, body, func(err *event.Error) {
+		c.inbox.add(outcome{failed: err != nil, then: func() { c.advanceEnded(q, chain, to) }})
 	})
 }
 
@@ -50,33 +60,33 @@ func (q *queue) encodeFresh(to event.Position) []byte {
 //
 // If one move is refused, all moves behind it fail too. Only the first failure makes the leader propose the moves
 // again. If every failure did so, the proposals would multiply, and under load they would never end.
-func (d *dispatcher) advanceEnded(q *queue, chain uint64, to event.Position) {
+func (c *cursors) advanceEnded(q *queue, chain uint64, to event.Position) {
 	if chain == q.chain && to > q.committed {
-		d.rewind(q)
+		c.rewind(q)
 	}
 }
 
 // advanced updates the leader's memory after a move of the subscription's cursor was committed.
-func (d *dispatcher) advanced(q *queue, to event.Position) {
+func (c *cursors) advanced(q *queue, to event.Position) {
 	if to <= q.committed {
 		return
 	}
 	q.committed = to
 	if q.proposed < to {
-		d.rewind(q) // The leader thought that this move of the cursor had failed, but it was applied.
+		c.rewind(q) // The leader thought that this move of the cursor had failed, but it was applied.
 	}
 	for len(q.uncovered) > 0 && q.uncovered[0].position <= to {
 		it := q.uncovered[0]
 		q.uncovered = q.uncovered[1:]
 		if q.open[it.position] == it && it.state == stateUncovered {
-			d.ready(q, it)
+			c.subs.ready(q, it)
 		}
 	}
 }
 
 // rewind starts again from the committed cursor. It proposes once more to store all later matched events as pending.
-func (d *dispatcher) rewind(q *queue) {
-	if d.byGeneration[q.Generation] != q {
+func (c *cursors) rewind(q *queue) {
+	if c.subs.byGeneration[q.Generation] != q {
 		return
 	}
 	q.chain++
@@ -94,54 +104,54 @@ func (d *dispatcher) rewind(q *queue) {
 		return 1
 	})
 	if len(q.fresh) > 0 {
-		d.advance(q)
+		c.advance(q)
 	}
 }
 
 // checkpoint commits how far each subscription has scanned the journal, unless that is already proposed. A new leader
 // then need not scan again, and retention can proceed. Each call handles only some subscriptions, so that the work is
 // spread over one checkpointTick. Ten thousand cursors in one Raft entry would delay deliveries.
-func (d *dispatcher) checkpoint() {
-	n := min(len(d.unwritten), max(maxMoves, len(d.queues)/int(checkpointTick/leaseTick)+1))
-	some := d.unwritten[:n]
-	d.unwritten = d.unwritten[n:]
+func (c *cursors) checkpoint() {
+	n := min(len(c.unwritten), max(maxMoves, len(c.subs.queues)/int(checkpointTick/leaseTick)+1))
+	some := c.unwritten[:n]
+	c.unwritten = c.unwritten[n:]
 	var moves []routerop.Move
 	for _, q := range some {
-		if d.byGeneration[q.Generation] != q {
+		if c.subs.byGeneration[q.Generation] != q {
 			continue
 		}
-		to := max(q.position(d.live), q.proposed)
+		to := max(q.position(c.subs.live), q.proposed)
 		switch {
 		case len(q.fresh) > 0:
-			d.advance(q)
+			c.advance(q)
 		case to > q.proposed, q.committed > q.pinned:
 			moves = append(moves, routerop.Move{Generation: q.Generation, From: q.proposed, To: to})
 			q.proposed, q.pinned = max(q.proposed, to), to
 		}
 		if len(moves) == maxMoves {
-			d.moveCursors(moves)
+			c.moveCursors(moves)
 			moves = nil
 		}
 	}
 	if len(moves) > 0 {
-		d.moveCursors(moves)
+		c.moveCursors(moves)
 	}
 }
 
 // maxMoves is the maximum number of cursors that one operation moves. It is also the minimum batch size in which
-// dispatcher.checkpoint goes through the waiting subscriptions.
+// cursors.checkpoint goes through the waiting subscriptions.
 const maxMoves = 200
 
-func (d *dispatcher) moveCursors(moves []routerop.Move) {
+func (c *cursors) moveCursors(moves []routerop.Move) {
 	chains := make([]uint64, len(moves))
 	for i, m := range moves {
-		chains[i] = d.byGeneration[m.Generation].chain
+		chains[i] = c.subs.byGeneration[m.Generation].chain
 	}
-	d.node.Enqueue(ops.Checkpoint, routerop.EncodeCheckpoint(moves), func(err *event.Error) {
-		d.inbox.add(outcome{failed: err != nil, then: func() {
+	c.node.Enqueue(ops.Checkpoint, routerop.EncodeCheckpoint(moves), func(err *event.Error) {
+		c.inbox.add(outcome{failed: err != nil, then: func() {
 			for i, m := range moves {
-				if q := d.byGeneration[m.Generation]; q != nil {
-					d.advanceEnded(q, chains[i], m.To)
+				if q := c.subs.byGeneration[m.Generation]; q != nil {
+					c.advanceEnded(q, chains[i], m.To)
 				}
 			}
 		}})

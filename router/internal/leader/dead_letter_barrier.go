@@ -100,9 +100,9 @@ func (q *queue) held() (count int, first event.Position) {
 
 // checkHeldBack raises an alarm for each subscription with many or old events behind dead letters. The alarm comes well
 // before the subscription stops or loses events.
-func (d *dispatcher) checkHeldBack(now int64) error {
+func (a *alarms) checkHeldBack(now int64) error {
 	var told []string
-	for _, q := range d.queues {
+	for _, q := range a.subs.queues {
 		if len(q.barriers) == 0 || len(told) == maxAlarms {
 			continue
 		}
@@ -110,7 +110,7 @@ func (d *dispatcher) checkHeldBack(now int64) error {
 		many := 2*(count+len(q.barriers)) >= q.Config.MaxPending
 		old := false
 		if count > 0 && !many {
-			v := d.node.View()
+			v := a.node.View()
 			half, err := v.Bound(now, q.Config.MaxHoldAge/2, uint64(q.Config.MaxHoldBytes)/2)
 			v.Close()
 			if ignoreCompacted(err) != nil {
@@ -125,8 +125,8 @@ func (d *dispatcher) checkHeldBack(now int64) error {
 		text := fmt.Sprintf(
 			"subscription %q holds back %s behind %s, the first at position %d: redrive or dismiss the dead letters before it reaches max_pending (%d) or retention removes the events",
 			q.Config.Name, event.FormatCount(count, "event"), event.FormatCount(len(q.barriers), "dead letter"), first, q.Config.MaxPending)
-		core.AlarmAbout(core.Subscriptions, q.Config.Name, text).Raise(d.node, heldAlarm+q.Config.Name)
+		core.AlarmAbout(core.Subscriptions, q.Config.Name, text).Raise(a.node, heldAlarm+q.Config.Name)
 	}
-	d.node.ClearAlarms(heldAlarm, told)
+	a.node.ClearAlarms(heldAlarm, told)
 	return nil
 }

@@ -21,6 +21,11 @@ const answerType = "edri.request.given_up"
 // error response only when no other subscription can answer. Otherwise the caller would see a failure while another
 // subscription does the work.
 type answering struct {
+	node  Node
+	inbox *inbox
+	subs  *subscriptions
+	links *forwarding
+
 	open map[event.Position]bool
 	// The dispatcher checks these requests next, to see whether their callers must get an error.
 	look []event.Position
@@ -52,30 +57,27 @@ func (a *answering) lookAtAll() {
 }
 
 // loadUnanswered loads the requests that became dead letters under an earlier leader, and still need an error response.
-func (d *dispatcher) loadUnanswered(v *core.View) error {
+func (a *answering) loadUnanswered(v *core.View) error {
 	it := v.Scan(rows.Table, []byte{rows.KindUnanswered}, []byte{rows.KindUnanswered + 1}, false)
 	defer it.Close()
 	for it.Next() {
 		r := wire.ReadRow(it.Key()[1:])
-		d.answering.lookAt(event.Position(r.BE8()))
+		a.lookAt(event.Position(r.BE8()))
 	}
 	return it.Err()
 }
 
 // answerSome checks a batch of the requests that became dead letters, and proposes the error responses that are due. It
 // reports whether more requests wait for a check.
-func (d *dispatcher) answerSome() (more bool, err error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	a := &d.answering
+func (a *answering) answerSome() (more bool, err error) {
 	if len(a.look) == 0 {
 		return false, nil
 	}
-	v := d.node.View()
+	v := a.node.View()
 	defer v.Close()
 	n := min(len(a.look), batchEvents)
 	for _, p := range a.look[:n] {
-		if err := d.answer(v, p); err != nil {
+		if err := a.answer(v, p); err != nil {
 			return false, err
 		}
 	}
@@ -85,13 +87,13 @@ func (d *dispatcher) answerSome() (more bool, err error) {
 
 // answer proposes the error response to a request that became a dead letter. It does nothing while another subscription
 // may still answer the request.
-func (d *dispatcher) answer(v *core.View, p event.Position) error {
+func (a *answering) answer(v *core.View, p event.Position) error {
 	row, err := v.Get(rows.Table, rows.UnansweredKey(p))
 	if err != nil {
 		return err
 	}
 	if row == nil {
-		delete(d.answering.open, p)
+		delete(a.open, p)
 		return nil
 	}
 	u, err := rows.ParseUnanswered(row)
@@ -99,9 +101,9 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 		return err
 	}
 	if u.ID == 0 {
-		body, err := views.CloseAttempt(v, p, d.node.Now())
+		body, err := views.CloseAttempt(v, p, a.node.Now())
 		if body != nil && err == nil {
-			d.proposeAnswer(p, ops.CloseAttempt, body)
+			a.proposeAnswer(p, ops.CloseAttempt, body)
 		}
 		return err
 	}
@@ -109,7 +111,7 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 	if event.CodeOf(err) == event.CodeCompacted {
 		// The request was purged. A member that has it may still answer, but the leader can no longer tell which
 		// subscriptions match it.
-		delete(d.answering.open, p)
+		delete(a.open, p)
 		return nil
 	}
 	if err != nil {
@@ -120,37 +122,37 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 		return err
 	}
 	r, _, err := views.RequestOf(v, p)
-	if err != nil || r.Deadline <= d.node.Now() {
+	if err != nil || r.Deadline <= a.node.Now() {
 		return err // The deadline's timer ends the request.
 	}
-	for q := range d.matcher.matching(&h, rec.Stream, rec.Stamp) {
-		if q.Linked && q.ID != u.ID && d.linksAreDone(u.ID, &rec, &h, &r.Claims) {
+	for q := range a.subs.matcher.matching(&h, rec.Stream, rec.Stamp) {
+		if q.Linked && q.ID != u.ID && a.links.linksAreDone(u.ID, &rec, &h, &r.Claims) {
 			continue
 		}
-		if q.open[p] != nil || p > q.position(d.live) {
+		if q.open[p] != nil || p > q.position(a.subs.live) {
 			return nil
 		}
 	}
-	e, err := d.givenUpEvent(v, u.ID, p, &h)
+	e, err := a.givenUpEvent(v, u.ID, p, &h)
 	if err != nil {
 		return err
 	}
-	d.proposeAnswer(p, ops.Answer, routerop.EncodeAnswer(p, u.ID, event.AppendEvent(nil, &e)))
+	a.proposeAnswer(p, ops.Answer, routerop.EncodeAnswer(p, u.ID, event.AppendEvent(nil, &e)))
 	return nil
 }
 
 // proposeAnswer proposes an operation that ends a request, and then looks at the request again.
-func (d *dispatcher) proposeAnswer(p event.Position, op uint32, body []byte) {
-	again := func() { d.answering.lookAt(p) }
-	d.node.Enqueue(op, body, func(err *event.Error) {
-		d.inbox.add(outcome{failed: err != nil, then: again})
+func (a *answering) proposeAnswer(p event.Position, op uint32, body []byte) {
+	again := func() { a.lookAt(p) }
+	a.node.Enqueue(op, body, func(err *event.Error) {
+		a.inbox.add(outcome{failed: err != nil, then: again})
 	})
 }
 
 // supersede runs when one attempt of a retried request has been answered. It tells the members that work on the other
 // attempts to stop, and skips these attempts.
 func (d *dispatcher) supersede(n note.Superseded) {
-	q := d.byGeneration[n.Generation]
+	q := d.subs.byGeneration[n.Generation]
 	if q == nil {
 		return
 	}
@@ -163,7 +165,7 @@ func (d *dispatcher) supersede(n note.Superseded) {
 }
 
 // givenUpEvent builds the error response to a request that a subscription has stopped retrying.
-func (d *dispatcher) givenUpEvent(v *core.View, id uint64, p event.Position, h *event.Header) (event.Event, error) {
+func (a *answering) givenUpEvent(v *core.View, id uint64, p event.Position, h *event.Header) (event.Event, error) {
 	row, err := v.Get(rows.Table, rows.EventKey(rows.KindDead, id, p))
 	if err != nil {
 		return event.Event{}, err
@@ -175,7 +177,7 @@ func (d *dispatcher) givenUpEvent(v *core.View, id uint64, p event.Position, h *
 		}
 	}
 	name, detail := "", "it is not known any more why"
-	for _, q := range d.queues {
+	for _, q := range a.subs.queues {
 		if q.ID == id {
 			name = q.Config.Name
 		}

@@ -18,7 +18,7 @@ import (
 // take adds a newly matched event to the queue, and delivers it at once if possible.
 func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Header) error {
 	it := &item{position: rec.Position, key: q.order.Hash(rec, h)}
-	d.countKeyless(q, it)
+	d.alarms.countKeyless(q, it)
 	q.add(it)
 	q.fresh = append(q.fresh, it)
 	claimed, ok := q.claims[it.position]
@@ -53,11 +53,11 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 		}
 		if known && (request.State != views.RequestOpen || request.Deadline <= d.node.Now()) {
 			if !q.awaitsLate(&request) {
-				d.countSkippedRequest(q, it, &request)
+				d.alarms.countSkippedRequest(q, it, &request)
 				d.skip(q, it) // The request no longer accepts responses.
 				return nil
 			}
-			if d.delayLateCheck(q, it, &request) {
+			if d.links.delayLateCheck(q, it, &request) {
 				return nil
 			}
 		}
@@ -69,8 +69,8 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 			d.skip(q, it) // Another cluster claimed the request before this handler existed.
 			return nil
 		}
-		if !q.Linked && (d.waitsForLinks(rec, h, &request) || q.waitsForEarlierAttempt(v, request.Attempts)) {
-			d.setAside(q, it, asideTime)
+		if !q.Linked && (d.links.waitsForLinks(rec, h, &request) || q.waitsForEarlierAttempt(v, request.Attempts)) {
+			d.links.setAside(q, it, asideTime)
 			return nil
 		}
 	}
@@ -86,19 +86,19 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 		return nil
 	}
 	it.crashed = false
-	d.leases++
+	d.tokens.leases++
 	d.counts.delivered(it.attempts)
 	now, wait := d.node.Now(), int64(q.Config.AckWait)
 	d.counts.began(it, rec.Stamp, now)
-	d.hold(q, it, lease{member: m, term: d.term, number: d.leases, attempt: it.attempts + 1, until: now + wait})
+	d.hold(q, it, lease{member: m, term: d.tokens.term, number: d.tokens.leases, attempt: it.attempts + 1, until: now + wait})
 	m.credits--
 	q.credits--
 	it.lease.charge(len(rec.Event))
 	out := &Delivery{
 		Record: rec, Attempt: it.attempts + 1, Generation: q.Generation, Lease: wait, RequestDeadline: request.Deadline,
-		Token: d.encodeToken(q.tokenOf(it)), Last: it.attempts+1 >= q.Config.MaxDeliver,
+		Token: d.tokens.encodeToken(q.tokenOf(it)), Last: it.attempts+1 >= q.Config.MaxDeliver,
 	}
-	if err := d.identify(v, m, out, h, request.Attempts); err != nil {
+	if err := d.ids.identify(v, m, out, h, request.Attempts); err != nil {
 		return err
 	}
 	m.deliver(out)
@@ -129,14 +129,14 @@ func (d *dispatcher) hold(q *queue, it *item, l lease) {
 func (d *dispatcher) skip(q *queue, it *item) {
 	q.put(it, stateFailing)
 	if it.position > q.proposed {
-		d.advance(q)
+		d.cursors.advance(q)
 	}
-	body := encodeSettle(q.Config.Name, token.Token{Generation: q.Generation, Position: it.position, Term: d.term}, routerop.VerbSkip)
+	body := encodeSettle(q.Config.Name, token.Token{Generation: q.Generation, Position: it.position, Term: d.tokens.term}, routerop.VerbSkip)
 	d.node.Enqueue(ops.Settle, body, func(err *event.Error) {
 		if err != nil && err.Code != event.CodeAlreadyAcked {
 			d.inbox.add(outcome{failed: true, then: func() {
 				if q.open[it.position] == it && it.state == stateFailing {
-					d.ready(q, it)
+					d.subs.ready(q, it)
 				}
 			}})
 		}
@@ -197,7 +197,7 @@ func (q *queue) isolateFrom() int {
 // fail proposes to count a failed attempt for events whose members never reported a result.
 func (d *dispatcher) fail(q *queue, batch []event.Position, how int, reason string) {
 	if batch[len(batch)-1] > q.proposed {
-		d.advance(q)
+		d.cursors.advance(q)
 	}
 	d.node.Enqueue(ops.Fail, routerop.EncodeFail(q.Generation, batch, reason, how), func(err *event.Error) {
 		d.inbox.add(outcome{failed: err != nil, then: func() {
@@ -216,7 +216,7 @@ func (d *dispatcher) fail(q *queue, batch []event.Position, how int, reason stri
 // failAgain proposes once more to count failed attempts. The first proposal was rejected, had an unknown outcome, or
 // came before the events were stored as pending. failAgain leaves out the events whose failures were counted after all.
 func (d *dispatcher) failAgain(q *queue, batch []event.Position, how int, reason string) {
-	if d.byGeneration[q.Generation] != q {
+	if d.subs.byGeneration[q.Generation] != q {
 		return
 	}
 	if left := q.failing(batch); len(left) > 0 {
@@ -233,13 +233,6 @@ func (q *queue) failing(batch []event.Position) []event.Position {
 		}
 	}
 	return left
-}
-
-// ready marks an event as ready for delivery, and puts its subscription on the dispatcher's work list.
-func (d *dispatcher) ready(q *queue, it *item) {
-	q.put(it, stateReady)
-	q.place(it)
-	d.enqueue(q)
 }
 
 // traceDelivery records a tracing span from the commit of an event to its delivery, if the event belongs to a trace.

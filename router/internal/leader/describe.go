@@ -147,9 +147,9 @@ func (r *Leader) live(name string) Live {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	q := d.queues[name]
+	q := d.subs.queues[name]
 	if q == nil {
 		return Live{}
 	}
-	return Live{Members: q.memberCount(), InFlight: q.in[stateLeased], Matched: q.position(d.live), Blocked: q.full()}
+	return Live{Members: q.memberCount(), InFlight: q.in[stateLeased], Matched: q.position(d.subs.live), Blocked: q.full()}
 }

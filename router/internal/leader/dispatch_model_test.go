@@ -321,7 +321,7 @@ func (w *world) misuse(a *actor) {
 	}
 	settle := &edriv1.Settle{Subscription: worldName, Position: uint64(p), Token: d.Token}
 	w.s.settle(settle, func(code string) {
-		if code != string(event.CodeInvalid) && d.Generation == w.s.d.queues[worldName].Generation {
+		if code != string(event.CodeInvalid) && d.Generation == w.s.d.subs.queues[worldName].Generation {
 			w.Fatalf("settle %d by the token of %d: %q\n%s", p, d.Record.Position, code, w.s.dump())
 		}
 	})
@@ -353,7 +353,7 @@ func (w *world) extendOrGiveBack(a *actor) {
 // check checks the invariants of the leader's memory.
 func (w *world) check() {
 	w.failures()
-	for _, q := range w.s.d.queues {
+	for _, q := range w.s.d.subs.queues {
 		var in [states]int
 		out := map[uint64]event.Position{}
 		for p, it := range q.open {
@@ -453,13 +453,13 @@ func (w *world) finish() {
 
 // done reports that nothing is pending, or left to be matched.
 func (w *world) done() bool {
-	q := w.s.d.queues[worldName]
+	q := w.s.d.subs.queues[worldName]
 	for _, a := range w.actors {
 		if len(a.unanswered) > 0 {
 			return false
 		}
 	}
-	return q != nil && len(q.open) == 0 && q.live && w.s.d.live == w.s.Core.Meta().Mark.Last
+	return q != nil && len(q.open) == 0 && q.live && w.s.d.subs.live == w.s.Core.Meta().Mark.Last
 }
 
 // judge holds the journal to the promise.

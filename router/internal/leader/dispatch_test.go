@@ -29,7 +29,7 @@ func TestEventsAreHandedOutInTheirOrderAsFarAsThereAreCredits(t *testing.T) {
 	m.acks(1, 4, 6, 7)
 	s.wait(checkpointTick)
 	s.expectState("s", "cursor 7;;")
-	if got := s.d.queues["s"]; len(got.open) != 0 || got.in[stateLeased] != 0 || got.credits != 2 {
+	if got := s.d.subs.queues["s"]; len(got.open) != 0 || got.in[stateLeased] != 0 || got.credits != 2 {
 		t.Errorf("left: %s", s.dump())
 	}
 }
@@ -220,7 +220,7 @@ func TestAdvancesDoNotMultiply(t *testing.T) {
 	if advances > 3 {
 		t.Errorf("%d advances to make up for one", advances)
 	}
-	if q := s.d.queues["s"]; q.committed < 100 {
+	if q := s.d.subs.queues["s"]; q.committed < 100 {
 		t.Errorf("the cursor did not come on: %s; results %v", s.dump(), results)
 	}
 }

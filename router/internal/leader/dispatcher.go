@@ -12,7 +12,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/router/internal/effectid"
 )
 
 const (
@@ -51,77 +50,67 @@ type Node interface {
 
 // dispatcher delivers the events of all subscriptions. It exists only on the leader. One goroutine (run) reads the
 // journal, matches events and delivers them. Members join, settle and leave on other goroutines, which hold mu.
+//
+// The dispatcher itself moves events through their states. All other work is in its parts, which have only what they
+// need, and never lock. Their callers hold mu, unless a method says otherwise.
 type dispatcher struct {
 	node   Node
 	logger *slog.Logger
 	counts *counts
-	inbox  inbox
+	inbox  *inbox
 
-	// These fields are set once, before the first member joins.
-	term   uint64
 	loaded atomic.Bool
 	// start is the journal's last position when this node became leader. An earlier leader may have delivered the
-	// events up to it.
+	// events up to it. It is set once, before the first member joins.
 	start event.Position
 
 	mu     sync.Mutex
 	closed bool
-	queues map[string]*queue
-	// byGeneration finds a subscription by its generation, a unique number that changes at each seek. The state
-	// machine's notifications identify subscriptions by this number.
-	byGeneration map[uint64]*queue
-	matcher      matcher
-	// Subscriptions that have caught up with the journal share this position. They have received all matching events up
-	// to it.
-	live       event.Position
-	liveQueues int
-	// work lists the subscriptions that may have events to deliver.
-	work []*queue
-	// effectKeys computes effect ids.
-	effectKeys *effectid.Keys
-	// This counter numbers the leader's deliveries. The number goes into the token that identifies a delivery.
-	leases uint32
-	// These subscriptions have cursors that are not committed yet. Each tick commits some of the cursors.
-	unwritten  []*queue
-	answering  answering
-	unrecorded unrecordedRequests
-	aside      map[event.Position]aside
-	fetches    fetches
+
+	// These are the parts. Each uses only parts that stand above it.
+	subs       *subscriptions
+	cursors    *cursors
+	cleanup    *cleanup
+	pins       *pinReleaser
+	filters    *filterChanges
+	alarms     *alarms
+	links      *forwarding
+	answering  *answering
+	tokens     *tokens
+	ids        *effectIDs
+	unrecorded *unrecordedRequests
+	waiters    *waiters
+	fetches    *fetches
 	pushMemory pushMemory
+
 	// unrecordedFirst is true if the current pass of the dispatcher's loop serves in-memory (unrecorded) requests
 	// before journal events. Only the dispatcher's goroutine uses it.
 	unrecordedFirst bool
-	// These fields track the events that are skipped after a filter change. The map has each subscription's replaced
-	// filters, oldest first. The list has the subscriptions whose skipped events may not all be counted yet. Only the
-	// dispatcher's goroutine uses them.
-	changes  map[*queue][]*filterChange
-	counting []*queue
 	// These functions retry failed operations. The dispatcher calls them at its next periodic tick.
 	retries []func()
-	// garbage is true if seeks or deleted subscriptions may have left rows to delete. sweeping is true while an
-	// operation that deletes such rows is in flight.
-	garbage, sweeping bool
-	// The method releaseHeld scans the pins, which are rows that keep retention from deleting events. These fields hold
-	// the last pin that it checked, and the number of its operations that are still in flight.
-	looked    core.Pin
-	releasing int
-	// The method forgetDead deletes surplus dead letters. These fields hold the subscriptions that it has yet to check,
-	// the number of its operations in flight, and how many dead letters it keeps (maxGone, except in tests).
-	deadToCount []*queue
-	forgetting  int
-	keepGone    int
-	// watches are the callers that wait until a subscription has handled a position.
-	watches []*watch
 	// These are the cluster times at which the leader next checks for timed-out deliveries, and next saves cursors.
 	nextLease, nextCheckpoint int64
 }
 
 func newDispatcher(node Node, logger *slog.Logger, counts *counts, changing *atomic.Bool) *dispatcher {
-	return &dispatcher{
-		node: node, logger: logger, counts: counts, inbox: inbox{wake: make(chan struct{}, 1), changing: changing},
-		queues: map[string]*queue{}, byGeneration: map[uint64]*queue{}, aside: map[event.Position]aside{}, keepGone: maxGone,
-		pushMemory: pushMemory{budget: defaultPushMemory, used: map[string]int64{}}, changes: map[*queue][]*filterChange{},
+	d := &dispatcher{
+		node: node, logger: logger, counts: counts, inbox: &inbox{wake: make(chan struct{}, 1), changing: changing},
+		pushMemory: pushMemory{budget: defaultPushMemory, used: map[string]int64{}},
 	}
+	d.subs = &subscriptions{node: d.node, inbox: d.inbox, queues: map[string]*queue{}, byGeneration: map[uint64]*queue{}}
+	d.cursors = &cursors{node: d.node, inbox: d.inbox, subs: d.subs}
+	d.cleanup = &cleanup{node: d.node, logger: d.logger, counts: d.counts, inbox: d.inbox, subs: d.subs, keepGone: maxGone}
+	d.pins = &pinReleaser{node: d.node, inbox: d.inbox, subs: d.subs}
+	d.filters = &filterChanges{node: d.node, logger: d.logger, inbox: d.inbox, subs: d.subs, cursors: d.cursors, changes: map[*queue][]*filterChange{}}
+	d.alarms = &alarms{node: d.node, logger: d.logger, subs: d.subs}
+	d.links = &forwarding{node: d.node, inbox: d.inbox, subs: d.subs, aside: map[event.Position]aside{}}
+	d.answering = &answering{node: d.node, inbox: d.inbox, subs: d.subs, links: d.links}
+	d.tokens = &tokens{}
+	d.ids = &effectIDs{node: d.node, inbox: d.inbox, subs: d.subs, alarms: d.alarms}
+	d.unrecorded = &unrecordedRequests{node: d.node, inbox: d.inbox, subs: d.subs, links: d.links, tokens: d.tokens, ids: d.ids}
+	d.waiters = &waiters{node: d.node, subs: d.subs}
+	d.fetches = &fetches{node: d.node, inbox: d.inbox, subs: d.subs}
+	return d
 }
 
 // run is the dispatcher's goroutine.
@@ -157,7 +146,9 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	// first, so that neither kind starves.
 	d.unrecordedFirst = !d.unrecordedFirst
 	if d.unrecordedFirst {
-		d.askMembers()
+		d.mu.Lock()
+		d.unrecorded.askMembers()
+		d.mu.Unlock()
 	}
 	fed, err := d.feed()
 	if err != nil {
@@ -167,24 +158,32 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	counting, err := d.countSkipped()
+	counting, err := d.filters.countSkipped()
 	if err != nil {
 		return false, err
 	}
-	d.askMembers()
-	d.wakeWatches()
-	closing := d.answerFetches()
-	more, err := d.answerSome()
-	return fed || served || counting || closing || more, err
+	more, err := d.answerCallers()
+	return fed || served || counting || more, err
+}
+
+// answerCallers serves the callers who wait for the result of a step. It reports whether work remains.
+func (d *dispatcher) answerCallers() (more bool, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.unrecorded.askMembers()
+	d.waiters.wakeWatches()
+	closing := d.fetches.answerFetches()
+	more, err = d.answering.answerSome()
+	return closing || more, err
 }
 
 // wait blocks until the dispatcher may have new work.
 func (d *dispatcher) wait(ctx context.Context, applied <-chan struct{}) {
 	d.mu.Lock()
 	most, due := leaseTick, min(d.nextLease, d.nextCheckpoint)
-	if len(d.queues) == 0 {
+	if len(d.subs.queues) == 0 {
 		applied = nil // no subscription wants new events
-		if len(d.retries) == 0 && !d.garbage {
+		if len(d.retries) == 0 && !d.cleanup.garbage {
 			most, due = idleTick, d.nextCheckpoint
 		}
 	}
@@ -212,37 +211,37 @@ func (d *dispatcher) tick() error {
 		for _, do := range retries {
 			do()
 		}
-		for _, q := range d.queues {
+		for _, q := range d.subs.queues {
 			d.tickQueue(q, now)
 		}
-		d.tickUnrecorded(now)
-		d.tickAside(now)
-		d.tickChanges(now)
+		d.unrecorded.tickUnrecorded(now)
+		d.links.tickAside(now)
+		d.filters.tickChanges(now)
 		d.saveFindings(now)
-		d.checkpoint()
-		if err := d.sweep(); err != nil {
+		d.cursors.checkpoint()
+		if err := d.cleanup.sweep(); err != nil {
 			return err
 		}
 	}
 	if now >= d.nextCheckpoint {
 		d.nextCheckpoint = now + int64(checkpointTick)
 		d.answering.lookAtAll()
-		d.clearRepeated(now)
-		d.checkFilterChanges(now)
-		d.unwritten = slices.AppendSeq(d.unwritten[:0], maps.Values(d.queues))
-		if err := d.checkStuck(now); err != nil {
+		d.alarms.clearRepeated(now)
+		d.filters.checkFilterChanges(now)
+		d.cursors.unwritten = slices.AppendSeq(d.cursors.unwritten[:0], maps.Values(d.subs.queues))
+		if err := d.alarms.checkStuck(now); err != nil {
 			return err
 		}
-		if err := d.checkHeldBack(now); err != nil {
+		if err := d.alarms.checkHeldBack(now); err != nil {
 			return err
 		}
 		// Commit the cursors first, because releaseHeld lets retention delete old events. With an outdated cursor, a
 		// subscription could report the loss of events that it does not need.
-		d.checkpoint()
-		if err := d.releaseHeld(now); err != nil {
+		d.cursors.checkpoint()
+		if err := d.pins.releaseHeld(now); err != nil {
 			return err
 		}
-		return d.forgetDead()
+		return d.cleanup.forgetDead()
 	}
 	return nil
 }
@@ -252,16 +251,16 @@ func (d *dispatcher) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closed = true
-	for _, q := range d.queues {
+	for _, q := range d.subs.queues {
 		for _, m := range q.members {
 			m.end(event.Errorf(event.CodeNotLeader, "this node no longer leads"))
 		}
 	}
 	d.unrecorded.close()
-	for _, w := range d.watches {
+	for _, w := range d.waiters.watches {
 		close(w.over)
 	}
-	d.watches = nil
+	d.waiters.watches = nil
 	d.node.ClearAlarms(heldAlarm, nil)
 	d.node.ClearAlarms(filterAlarm, nil)
 	d.node.ClearAlarms(stuckAlarm, nil) // The next leader raises its own alarms.

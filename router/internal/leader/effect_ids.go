@@ -20,9 +20,19 @@ type queueIDs struct {
 	setting bool
 }
 
-func (d *dispatcher) loadForms(v *core.View, q *queue) (err error) {
+// The type effectIDs commits the format of effect ids, and gives each delivery its id.
+type effectIDs struct {
+	node   Node
+	inbox  *inbox
+	subs   *subscriptions
+	alarms *alarms
+
+	keys *effectid.Keys // set once, before the first member joins
+}
+
+func (e *effectIDs) loadForms(v *core.View, q *queue) (err error) {
 	if !q.Linked {
-		q.ids.forms, err = d.effectKeys.Forms(v, q.Generation)
+		q.ids.forms, err = e.keys.Forms(v, q.Generation)
 	}
 	return err
 }
@@ -30,7 +40,7 @@ func (d *dispatcher) loadForms(v *core.View, q *queue) (err error) {
 // chooseForm commits hashed effect ids for a subscription that has members, before this leader delivers its first
 // event. A subscription that an earlier release has stored may have counted ids. It keeps them for all events that an
 // earlier leader may have delivered.
-func (d *dispatcher) chooseForm(q *queue) {
+func (e *effectIDs) chooseForm(q *queue) {
 	if q.Linked || q.ids.setting || len(q.members) == 0 {
 		return
 	}
@@ -43,21 +53,21 @@ func (d *dispatcher) chooseForm(q *queue) {
 		next.From = max(last.From, q.start+1)
 	}
 	q.ids.setting = true
-	d.proposeForm(q, next)
+	e.proposeForm(q, next)
 }
 
 // proposeForm proposes a new effect id format, and retries until the operation is known to be applied.
-func (d *dispatcher) proposeForm(q *queue, next rows.Span) {
-	d.node.Enqueue(ops.SetIDForm, routerop.SetForm{Generation: q.Generation, Span: next}.Encode(), func(err *event.Error) {
-		d.inbox.add(outcome{failed: err != nil, then: func() {
+func (e *effectIDs) proposeForm(q *queue, next rows.Span) {
+	e.node.Enqueue(ops.SetIDForm, routerop.SetForm{Generation: q.Generation, Span: next}.Encode(), func(err *event.Error) {
+		e.inbox.add(outcome{failed: err != nil, then: func() {
 			switch {
-			case d.byGeneration[q.Generation] != q:
+			case e.subs.byGeneration[q.Generation] != q:
 			case err != nil:
-				d.proposeForm(q, next)
+				e.proposeForm(q, next)
 			default:
 				q.ids.forms.Add(next)
 				q.ids.setting = false
-				d.enqueue(q)
+				e.subs.enqueue(q)
 			}
 		}})
 	})
@@ -65,7 +75,7 @@ func (d *dispatcher) proposeForm(q *queue, next rows.Span) {
 
 // identify sets the effect id in the delivery of a journal event. If the event is a request that may be retried, c
 // describes its attempts. Otherwise c is nil.
-func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, c *rows.Call) (err error) {
+func (e *effectIDs) identify(v *core.View, m *Member, out *Delivery, h *event.Header, c *rows.Call) (err error) {
 	q, p := m.queue, out.Record.Position
 	if q.Linked {
 		if c != nil {
@@ -83,13 +93,13 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 		}
 	}
 	if r.Form != rows.FormHashed {
-		d.warnOfAttemptID(m, p, c)
+		e.alarms.warnOfAttemptID(m, p, c)
 	}
-	out.EffectKey, err = d.effectKeys.Of(v, r, out.Record, h)
+	out.EffectKey, err = e.keys.Of(v, r, out.Record, h)
 	if err != nil || r.Form != rows.FormHashed {
 		return err
 	}
-	work, err := d.effectKeys.OfWork(q.Config.Name, r, out.Record, h, c)
+	work, err := e.keys.OfWork(q.Config.Name, r, out.Record, h, c)
 	if err != nil || work == "" {
 		return err
 	}
@@ -99,14 +109,14 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 	}
 	if first := q.ids.forms.At(q.Generation, c.First); p != c.First && first.Form != rows.FormHashed {
 		// Keep the effect id of the request's first attempt, which was made before ids were hashed.
-		out.EffectKey = d.effectKeys.At(first, c.First)
+		out.EffectKey = e.keys.At(first, c.First)
 	}
 	return nil
 }
 
 // identifyUnrecorded sets the effect id of a request that is not stored in the journal. It does not wait until an id
 // format is committed.
-func (d *dispatcher) identifyUnrecorded(m *Member, out *Delivery) {
+func (e *effectIDs) identifyUnrecorded(m *Member, out *Delivery) {
 	q, p := m.queue, out.Record.Position
 	if q.Linked {
 		return
@@ -115,5 +125,5 @@ func (d *dispatcher) identifyUnrecorded(m *Member, out *Delivery) {
 	if r.Form == rows.FormOpen {
 		r.Form = rows.FormHashed // chooseForm is about to commit this format.
 	}
-	out.EffectKey = d.effectKeys.At(r, p)
+	out.EffectKey = e.keys.At(r, p)
 }

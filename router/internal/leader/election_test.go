@@ -98,7 +98,7 @@ func TestASettlementWithoutAMemberIsComeTo(t *testing.T) {
 	m.acks(2)
 	s.append("a") // beyond the events of the leader before
 	madeUp := token.Token{Generation: m.held[1].Generation, Attempt: 1, Position: 5, Term: s.Term - 1, Lease: 9}
-	m.held[5] = &Delivery{Token: s.d.encodeToken(madeUp)}
+	m.held[5] = &Delivery{Token: s.d.tokens.encodeToken(madeUp)}
 	m.refused(5, "invalid")
 	s.wait(adoptionTime + checkpointTick)
 	s.expectState("s", "cursor 3; 1;")

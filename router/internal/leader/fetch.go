@@ -51,6 +51,10 @@ type fetch struct {
 
 // fetches tracks the running Fetch calls of all subscriptions. A call that only waits costs the dispatcher no work.
 type fetches struct {
+	node  Node
+	inbox *inbox
+	subs  *subscriptions
+
 	open    int
 	closing []*Member
 }
@@ -106,24 +110,24 @@ func (m *Member) stopWaiting() {
 	d := m.dispatcher
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.closeFetch(m)
+	d.fetches.closeFetch(m)
 	wakeup.Send(d.inbox.wake)
 }
 
 // fetched records that a Fetch call got a delivery. It takes the size of the call's response so far, in bytes.
-func (d *dispatcher) fetched(m *Member, size int) {
+func (fs *fetches) fetched(m *Member, size int) {
 	m.fetch.got = true
 	if size >= maxFetchBytes {
 		m.setCredits(0)
 	}
-	d.closeFetch(m)
+	fs.closeFetch(m)
 }
 
-func (d *dispatcher) closeFetch(m *Member) {
+func (fs *fetches) closeFetch(m *Member) {
 	m.fetch.changed = true
 	if !m.fetch.closing {
 		m.fetch.closing = true
-		d.fetches.closing = append(d.fetches.closing, m)
+		fs.closing = append(fs.closing, m)
 	}
 }
 
@@ -132,20 +136,18 @@ func (d *dispatcher) closeFetch(m *Member) {
 //
 // After a Fetch call gets a delivery or its wait ends, it stays open for one more pass. So it receives all events of a
 // commit together, and also events that an acknowledgement has just unblocked.
-func (d *dispatcher) answerFetches() (more bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.fetches.closing = slices.DeleteFunc(d.fetches.closing, func(m *Member) bool {
+func (fs *fetches) answerFetches() (more bool) {
+	fs.closing = slices.DeleteFunc(fs.closing, func(m *Member) bool {
 		switch f := m.fetch; {
 		case m.credits == 0:
-		case d.inbox.behind():
+		case fs.inbox.behind():
 			// Keep the fetch open. It may have got nothing only because a subscription change is not loaded yet.
 			more = true
 			return false
 		case f.changed:
 			f.changed, more = false, true
 			return false
-		case !f.got && m.queue.prepares(f.upTo, d.live):
+		case !f.got && m.queue.prepares(f.upTo, fs.subs.live):
 			return false
 		}
 		m.setCredits(0)
@@ -177,7 +179,7 @@ func (m *Member) endFetch(gone error) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case gone == nil:
-		d.expectFetch(m.queue)
+		d.fetches.expectFetch(m.queue)
 		return deliveries, nil
 	case m.fetch.got:
 		d.release(m.queue, m)
@@ -187,7 +189,7 @@ func (m *Member) endFetch(gone error) ([]byte, error) {
 
 // expectFetch records that clients are polling the subscription with Fetch. For the duration of ack_wait, the status
 // then shows at least one member.
-func (d *dispatcher) expectFetch(q *queue) { q.fetchedUntil = d.node.Now() + int64(q.Config.AckWait) }
+func (fs *fetches) expectFetch(q *queue) { q.fetchedUntil = fs.node.Now() + int64(q.Config.AckWait) }
 
 // memberCount returns the number of members that operators see. While clients poll with Fetch, it is at least 1, even
 // between two polls.
@@ -209,14 +211,14 @@ func (r *Leader) Extend(subscription string, held, giveBack []Held) (lost []Held
 		return nil, 0, err
 	}
 	defer d.mu.Unlock()
-	q := d.queues[subscription]
+	q := d.subs.queues[subscription]
 	if q == nil {
-		return nil, 0, d.notFound(subscription)
+		return nil, 0, d.subs.notFound(subscription)
 	}
 	m := &Member{dispatcher: d, queue: q, fetch: &fetch{}} // This member acts like a fetch that has already returned.
 	for _, h := range held {
 		if d.renew(m, h) {
-			d.expectFetch(q)
+			d.fetches.expectFetch(q)
 		} else {
 			lost = append(lost, h)
 		}
@@ -226,7 +228,7 @@ func (r *Leader) Extend(subscription string, held, giveBack []Held) (lost []Held
 			m.giveBack(h)
 		}
 	}
-	d.enqueue(q)
+	d.subs.enqueue(q)
 	return lost, q.Config.AckWait, nil
 }
 

@@ -3,6 +3,7 @@ package leader
 import (
 	"cmp"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -47,25 +48,39 @@ type filterChange struct {
 	announced        int64          // when the leader last proposed to report newly skipped events
 }
 
+// The type filterChanges counts and reports the events that subscriptions skip after a change of filter.
+type filterChanges struct {
+	node    Node
+	logger  *slog.Logger
+	inbox   *inbox
+	subs    *subscriptions
+	cursors *cursors
+
+	// The map has each subscription's replaced filters, oldest first. The list has the subscriptions whose skipped
+	// events may not all be counted yet. Only the dispatcher's goroutine uses them.
+	changes  map[*queue][]*filterChange
+	counting []*queue
+}
+
 // loadChanges loads the replaced filters of a subscription, and returns the filters that this leader did not know yet.
-func (d *dispatcher) loadChanges(v *core.View, q *queue) (added []*filterChange, _ error) {
+func (f *filterChanges) loadChanges(v *core.View, q *queue) (added []*filterChange, _ error) {
 	rows, err := rows.ViewOldFilters(v, q.Generation)
 	if err != nil {
 		return nil, err
 	}
-	known := d.changes[q]
-	delete(d.changes, q)
+	known := f.changes[q]
+	delete(f.changes, q)
 	for _, row := range rows {
 		if i := slices.IndexFunc(known, func(c *filterChange) bool { return c.Stamp == row.Stamp }); i >= 0 {
 			known[i].ByStart = row.ByStart
-			d.changes[q] = append(d.changes[q], known[i])
+			f.changes[q] = append(f.changes[q], known[i])
 			continue
 		}
-		c := &filterChange{OldFilter: row, written: row.SkipTally, wanted: d.node.Now()}
+		c := &filterChange{OldFilter: row, written: row.SkipTally, wanted: f.node.Now()}
 		if err := c.was.Configure(q.Config.Name, row.Config, q.Meaning); err != nil {
 			return nil, err
 		}
-		d.changes[q] = append(d.changes[q], c)
+		f.changes[q] = append(f.changes[q], c)
 		added = append(added, c)
 	}
 	return added, nil
@@ -73,38 +88,38 @@ func (d *dispatcher) loadChanges(v *core.View, q *queue) (added []*filterChange,
 
 // reloadChanges loads the replaced filters after a running subscription was updated. For each new change, it records
 // how far the old filter was used, and which consumer programs still expect it.
-func (d *dispatcher) reloadChanges(v *core.View, q *queue) error {
-	added, err := d.loadChanges(v, q)
+func (f *filterChanges) reloadChanges(v *core.View, q *queue) error {
+	added, err := f.loadChanges(v, q)
 	for _, c := range added {
 		// Commit the cursor, or the next leader would apply the new filter to events that are already delivered.
-		d.advance(q)
+		f.cursors.advance(q)
 		c.Passed = max(c.Passed, q.matched)
 		c.Counted = c.Passed
-		earlier := d.changes[q][:slices.Index(d.changes[q], c)]
+		earlier := f.changes[q][:slices.Index(f.changes[q], c)]
 		var connected int
 		c.Programs, connected = q.programsBefore(c, earlier)
 		if connected > 0 {
-			d.logger.Warn("a program's start changed the filter of a subscription while members with the earlier filter run",
+			f.logger.Warn("a program's start changed the filter of a subscription while members with the earlier filter run",
 				"subscription", q.Config.Name, "members", connected, "by", q.Actor)
 		}
 		if q.mayLackPrograms(c, earlier) {
 			c.Programs = append(c.Programs, rows.AnyProgram)
 		}
-		d.writeTally(q, c, false)
+		f.writeTally(q, c, false)
 	}
 	return err
 }
 
 // tickChanges does the periodic work for replaced filters. While a member still expects such a filter, the count of
 // skipped events is extended to the journal's end. tickChanges also commits the counts that are due.
-func (d *dispatcher) tickChanges(now int64) {
-	d.counting = d.counting[:0]
-	if len(d.changes) == 0 {
+func (f *filterChanges) tickChanges(now int64) {
+	f.counting = f.counting[:0]
+	if len(f.changes) == 0 {
 		return
 	}
-	v := d.node.View()
+	v := f.node.View()
 	defer v.Close()
-	for q, changes := range d.changes {
+	for q, changes := range f.changes {
 		for i, c := range changes {
 			c.wantedBy = q.memberExpecting(c, now)
 			if c.wantedBy != nil {
@@ -113,14 +128,14 @@ func (d *dispatcher) tickChanges(now int64) {
 			switch {
 			case c.writing:
 			case c.isDue(now):
-				d.writeTally(q, c, false)
+				f.writeTally(q, c, false)
 			case i == 0 && c.isOver(now):
 				// Delete only the oldest filter change, because the count for a change needs the filters of all later
 				// changes.
-				d.writeTally(q, c, true)
+				f.writeTally(q, c, true)
 			}
 		}
-		d.counting = append(d.counting, q)
+		f.counting = append(f.counting, q)
 	}
 }
 
@@ -138,23 +153,23 @@ func (c *filterChange) isOver(now int64) bool {
 	return c.Counted >= c.Through && now-c.wanted >= int64(wantedFor) && !c.alarms(now)
 }
 
-func (d *dispatcher) writeTally(q *queue, c *filterChange, closes bool) {
+func (f *filterChanges) writeTally(q *queue, c *filterChange, closes bool) {
 	o := routerop.Tally{Generation: q.Generation, Stamp: c.Stamp, From: c.firstUnannounced, Closes: closes, SkipTally: c.SkipTally}
 	if c.firstUnannounced != 0 {
-		c.announced = d.node.Now()
-		d.logger.Warn("a changed filter skips events", "subscription", q.Config.Name, "events", c.Events-c.written.Events,
+		c.announced = f.node.Now()
+		f.logger.Warn("a changed filter skips events", "subscription", q.Config.Name, "events", c.Events-c.written.Events,
 			"from", uint64(c.firstUnannounced), "to", uint64(c.Last))
 	}
 	c.written, c.writing, c.firstUnannounced = c.SkipTally, true, 0
-	d.proposeTally(c, o.Encode())
+	f.proposeTally(c, o.Encode())
 }
 
 // proposeTally proposes to save a count of skipped events, and retries until the operation is known to be applied.
-func (d *dispatcher) proposeTally(c *filterChange, body []byte) {
-	d.node.Enqueue(ops.TallySkipped, body, func(err *event.Error) {
-		d.inbox.add(outcome{failed: err != nil, then: func() {
+func (f *filterChanges) proposeTally(c *filterChange, body []byte) {
+	f.node.Enqueue(ops.TallySkipped, body, func(err *event.Error) {
+		f.inbox.add(outcome{failed: err != nil, then: func() {
 			if err != nil {
-				d.proposeTally(c, body)
+				f.proposeTally(c, body)
 			} else {
 				c.writing = false
 			}
@@ -164,26 +179,26 @@ func (d *dispatcher) proposeTally(c *filterChange, body []byte) {
 
 // countSkipped searches one batch of the journal for events that a filter change has skipped. The subscriptions take
 // turns. It reports whether work remains, and it needs no lock.
-func (d *dispatcher) countSkipped() (more bool, err error) {
-	if len(d.counting) == 0 {
+func (f *filterChanges) countSkipped() (more bool, err error) {
+	if len(f.counting) == 0 {
 		return false, nil
 	}
-	q := d.counting[0]
-	d.counting = d.counting[1:]
-	for i, c := range d.changes[q] {
+	q := f.counting[0]
+	f.counting = f.counting[1:]
+	for i, c := range f.changes[q] {
 		// An event that is newer than the filter change counts as skipped only once the subscription has passed it.
 		// Until then, someone may restore the old filter.
-		to := min(c.Through, max(c.End, q.position(d.live)))
+		to := min(c.Through, max(c.End, q.position(f.subs.live)))
 		if c.Counted < to {
-			d.counting = append(d.counting, q)
-			return true, d.countBatch(q, c, d.changes[q][i+1:], to)
+			f.counting = append(f.counting, q)
+			return true, f.countBatch(q, c, f.changes[q][i+1:], to)
 		}
 	}
-	return len(d.counting) > 0, nil
+	return len(f.counting) > 0, nil
 }
 
-func (d *dispatcher) countBatch(q *queue, c *filterChange, later []*filterChange, to event.Position) error {
-	v := d.node.View()
+func (f *filterChanges) countBatch(q *queue, c *filterChange, later []*filterChange, to event.Position) error {
+	v := f.node.View()
 	defer v.Close()
 	query := subconfig.Query(&c.was.Config)
 	query.From, query.To = max(c.Counted+1, v.Journal().Begin(query)), to
@@ -203,7 +218,7 @@ func (d *dispatcher) countBatch(q *queue, c *filterChange, later []*filterChange
 		if skipped {
 			c.Events++
 			c.First, c.firstUnannounced = cmp.Or(c.First, rec.Position), cmp.Or(c.firstUnannounced, rec.Position)
-			c.Last, c.Found = rec.Position, d.node.Now()
+			c.Last, c.Found = rec.Position, f.node.Now()
 		}
 		c.Counted = rec.Position
 		if looked == batchLooked || cache.Work() >= batchExamined {

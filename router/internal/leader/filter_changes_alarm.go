@@ -18,24 +18,24 @@ func (c *filterChange) alarms(now int64) bool {
 }
 
 // checkFilterChanges raises an alarm for each subscription whose changed filter skips events.
-func (d *dispatcher) checkFilterChanges(now int64) {
+func (f *filterChanges) checkFilterChanges(now int64) {
 	var told []string
 	others := 0
-	for _, q := range slices.SortedFunc(maps.Keys(d.changes), func(a, b *queue) int { return cmp.Compare(a.ID, b.ID) }) {
-		switch sum, expecting := q.skipped(d.changes[q], now); {
+	for _, q := range slices.SortedFunc(maps.Keys(f.changes), func(a, b *queue) int { return cmp.Compare(a.ID, b.ID) }) {
+		switch sum, expecting := q.skipped(f.changes[q], now); {
 		case sum.events == 0:
 		case len(told) == maxAlarms:
 			others++
 		default:
 			told = append(told, filterAlarm+q.Config.Name)
-			skippedAlarm(q.Config.Name, sum, expecting).Raise(d.node, filterAlarm+q.Config.Name)
+			skippedAlarm(q.Config.Name, sum, expecting).Raise(f.node, filterAlarm+q.Config.Name)
 		}
 	}
 	if others > 0 {
 		told = append(told, filterAlarm) // The summary alarm's subject is the prefix without a name.
-		d.node.Alarm(filterAlarm, event.FormatCount(others, "more subscription skips", "more subscriptions skip")+" events after a change of filter")
+		f.node.Alarm(filterAlarm, event.FormatCount(others, "more subscription skips", "more subscriptions skip")+" events after a change of filter")
 	}
-	d.node.ClearAlarms(filterAlarm, told)
+	f.node.ClearAlarms(filterAlarm, told)
 }
 
 // skipSum sums up the events that filter changes have skipped, for the message of an alarm.

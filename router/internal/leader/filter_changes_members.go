@@ -55,11 +55,11 @@ func programOf(j *Join) uint64 {
 //
 // The program that changed the filter can join before the change is loaded. This time shows that the program joined
 // after the change, and so does not expect the old filter.
-func (d *dispatcher) unseenChange(q *queue) (int64, error) {
-	if !d.inbox.behind() {
+func (f *filterChanges) unseenChange(q *queue) (int64, error) {
+	if !f.inbox.behind() {
 		return 0, nil
 	}
-	v := d.node.View()
+	v := f.node.View()
 	defer v.Close()
 	rows, err := rows.ViewOldFilters(v, q.Generation)
 	if len(rows) == 0 {

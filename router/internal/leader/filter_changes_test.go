@@ -166,7 +166,7 @@ func TestEachKindOfFilterTellsHowManyWaitingEventsItDrops(t *testing.T) {
 			s.wantNotices(`"events":` + c.events)
 			s.pass(skippedFor)
 			s.wantAlarm("")
-			if n := s.rows(rows.KindOldFilter) + len(s.d.changes); n != 0 {
+			if n := s.rows(rows.KindOldFilter) + len(s.d.filters.changes); n != 0 {
 				t.Errorf("%d old filters are left", n)
 			}
 		})

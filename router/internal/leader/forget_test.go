@@ -82,7 +82,7 @@ func TestLeaderForgetsDeadLettersBeyondTheMost(t *testing.T) {
 	g := h.subscribe("s", holding())
 	h.parkAll(g, 1, 5)
 	k := lead(h)
-	k.d.keepGone = 2
+	k.d.cleanup.keepGone = 2
 	k.wait(holdFor / 2)
 	h.parkAll(g, 6, 6)
 	if n := h.rows(rows.KindDead); n != 6 {
@@ -97,7 +97,7 @@ func TestLeaderForgetsDeadLettersBeyondTheMost(t *testing.T) {
 		t.Errorf("got %q, %d forgotten, want the last 2 of 6", got, k.d.counts.forgotten.Load())
 	}
 	k.wait(0)
-	if got := k.d.counts.forgotten.Load(); got != 4 || k.d.forgetting != 0 {
-		t.Errorf("%d forgotten in the end, %d on their way", got, k.d.forgetting)
+	if got := k.d.counts.forgotten.Load(); got != 4 || k.d.cleanup.forgetting != 0 {
+		t.Errorf("%d forgotten in the end, %d on their way", got, k.d.cleanup.forgetting)
 	}
 }

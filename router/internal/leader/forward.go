@@ -38,7 +38,7 @@ func (r *Leader) ClustersOf(subscription string) (clusters []event.Epoch, _ erro
 		return nil, err
 	}
 	defer d.mu.Unlock()
-	if q := d.queues[subscription]; q != nil {
+	if q := d.subs.queues[subscription]; q != nil {
 		for _, m := range q.members {
 			if !m.cluster.IsZero() {
 				clusters = append(clusters, m.cluster)
@@ -92,12 +92,21 @@ func (q *queue) handles(typ []byte) bool {
 	return !q.Linked && slices.Contains(forward.Types(&q.Config.Filter), string(typ))
 }
 
+// The type forwarding decides whether a request stays in this cluster, goes over a link, or waits.
+type forwarding struct {
+	node  Node
+	inbox *inbox
+	subs  *subscriptions
+
+	aside map[event.Position]aside // the postponed requests
+}
+
 // staysLocal reports whether this cluster has a handler for a request that no other cluster has claimed.
-func (d *dispatcher) staysLocal(rec *log.Record, h *event.Header, c *rows.Claims) bool {
+func (f *forwarding) staysLocal(rec *log.Record, h *event.Header, c *rows.Claims) bool {
 	if !c.Holder.IsZero() {
 		return false
 	}
-	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
+	for q := range f.subs.matcher.matching(h, rec.Stream, rec.Stamp) {
 		if q.handles(h.Type) {
 			return true
 		}
@@ -123,96 +132,96 @@ func hadLocalHandler(v *core.View, rec *log.Record, h *event.Header, r *views.Re
 // carrier chooses the member of a link's subscription that forwards a request. If there is none, it skips or postpones
 // the request, and returns nil.
 func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, h *event.Header, r *views.Request) *Member {
-	if r.Deadline == 0 || d.staysLocal(rec, h, &r.Claims) { // without a deadline, nobody waits for a response
+	if r.Deadline == 0 || d.links.staysLocal(rec, h, &r.Claims) { // without a deadline, nobody waits for a response
 		d.skip(q, it)
 		return nil
 	}
-	if d.waitsForLocal(v, rec, h, r) {
-		d.setAside(q, it, asideTime)
+	if d.links.waitsForLocal(v, rec, h, r) {
+		d.links.setAside(q, it, asideTime)
 		return nil
 	}
 	m, there := q.nextCarrier(rec, &r.Claims, d.node.Now())
 	switch {
 	case m != nil:
 	case there:
-		d.setAside(q, it, 0)
+		d.links.setAside(q, it, 0)
 	default:
-		d.setAside(q, it, asideTime)
-		if r.Claims.Holder.IsZero() && !d.mayBeAnswered(rec, h, &r.Claims) {
-			d.answerNoResponder(rec.Position, h)
+		d.links.setAside(q, it, asideTime)
+		if r.Claims.Holder.IsZero() && !d.links.mayBeAnswered(rec, h, &r.Claims) {
+			d.links.answerNoResponder(rec.Position, h)
 		}
 	}
 	return m
 }
 
 // mayBeAnswered reports whether any subscription may still answer a request that no linked cluster has claimed.
-func (d *dispatcher) mayBeAnswered(rec *log.Record, h *event.Header, c *rows.Claims) bool {
-	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
+func (f *forwarding) mayBeAnswered(rec *log.Record, h *event.Header, c *rows.Claims) bool {
+	for q := range f.subs.matcher.matching(h, rec.Stream, rec.Stamp) {
 		switch {
 		case !q.Linked && rec.Origin != "":
 			// This local subscription may have committed effects without a response. So no other cluster may get the
 			// request.
 			return true
-		case q.open[rec.Position] == nil && rec.Position <= q.position(d.live):
+		case q.open[rec.Position] == nil && rec.Position <= q.position(f.subs.live):
 		case !q.Linked || len(q.members) == 0 || q.hasCarrier(rec, c):
 			return true
 		}
 	}
-	return d.inbox.behind()
+	return f.inbox.behind()
 }
 
 // answerNoResponder proposes the response to a request that no cluster has a handler for. If the proposal is lost,
 // the leader proposes it again when it next tries the request.
-func (d *dispatcher) answerNoResponder(p event.Position, h *event.Header) {
+func (f *forwarding) answerNoResponder(p event.Position, h *event.Header) {
 	data := []byte(`{"type":"` + event.ProblemNoResponder + `","title":"the request has no responder","status":503,"detail":`)
 	data = append(event.AppendQuoted(data, "no linked cluster receives a request of type "+string(h.Type)), '}')
 	e := views.ResponseTo(h, views.AnswerID(0, 0, p), forward.NoResponderType, data)
-	d.node.Enqueue(ops.Answer, routerop.EncodeAnswer(p, 0, event.AppendEvent(nil, &e)), func(*event.Error) {})
+	f.node.Enqueue(ops.Answer, routerop.EncodeAnswer(p, 0, event.AppendEvent(nil, &e)), func(*event.Error) {})
 }
 
 // setAside postpones the delivery of a request for at most the given time.
-func (d *dispatcher) setAside(q *queue, it *item, wait time.Duration) {
+func (f *forwarding) setAside(q *queue, it *item, wait time.Duration) {
 	q.put(it, stateAside)
 	if q.isolated == it.position {
 		q.isolated = 0
 	}
-	until := d.node.Now() + int64(wait)
-	a, ok := d.aside[it.position]
+	until := f.node.Now() + int64(wait)
+	a, ok := f.aside[it.position]
 	if ok {
 		until = min(until, a.until)
 	}
-	d.aside[it.position] = aside{append(a.queues, q), until}
+	f.aside[it.position] = aside{append(a.queues, q), until}
 }
 
 // retryPostponed makes a request ready for delivery again in all subscriptions that have postponed it.
-func (d *dispatcher) retryPostponed(p event.Position) {
-	if len(d.aside) == 0 {
+func (f *forwarding) retryPostponed(p event.Position) {
+	if len(f.aside) == 0 {
 		return
 	}
-	for _, q := range d.aside[p].queues {
+	for _, q := range f.aside[p].queues {
 		if it := q.open[p]; it != nil && it.state == stateAside {
-			d.ready(q, it)
+			f.subs.ready(q, it)
 		}
 	}
-	delete(d.aside, p)
+	delete(f.aside, p)
 }
 
 // tickAside makes postponed requests ready again when their delay has passed.
-func (d *dispatcher) tickAside(now int64) {
-	for p, a := range d.aside {
+func (f *forwarding) tickAside(now int64) {
+	for p, a := range f.aside {
 		if a.until <= now {
-			d.retryPostponed(p)
+			f.retryPostponed(p)
 		}
 	}
 }
 
 // linksAreDone reports whether it is pointless to wait for a response from a linked cluster. It takes the id of the
 // subscription in which the request became a dead letter.
-func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c *rows.Claims) bool {
+func (f *forwarding) linksAreDone(id uint64, rec *log.Record, h *event.Header, c *rows.Claims) bool {
 	if c.Holder.IsZero() {
-		return d.staysLocal(rec, h, c)
+		return f.staysLocal(rec, h, c)
 	}
-	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
+	for q := range f.subs.matcher.matching(h, rec.Stream, rec.Stamp) {
 		if q.ID == id {
 			return q.Linked
 		}
@@ -222,29 +231,29 @@ func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c
 
 // admitClaim checks a linked cluster's claim to be the only handler of a request. It rejects the claim if the request
 // is not pending in the link's subscription, or if a local handler has got the request meanwhile.
-func (d *dispatcher) admitClaim(body []byte) *event.Error {
+func (f *forwarding) admitClaim(body []byte) *event.Error {
 	o, err := routerop.DecodeClaim(body)
 	if err != nil {
 		return event.Errorf(event.CodeInvalid, "claim_request: %v", err)
 	}
-	q := d.queues[string(o.Name)]
+	q := f.subs.queues[string(o.Name)]
 	switch {
-	case d.inbox.behind():
+	case f.inbox.behind():
 		return errBehind()
 	case q == nil:
 		return views.NoSubscription(string(o.Name))
 	case !q.Linked:
 		return event.Errorf(event.CodeInvalid, "subscription %q does not belong to a link; only links claim requests", o.Name)
-	case q.open[o.Request] == nil && o.Request > q.position(d.live) && o.Request <= q.start:
+	case q.open[o.Request] == nil && o.Request > q.position(f.subs.live) && o.Request <= q.start:
 		q.claim(o.Request, lease{})
-		d.enqueue(q)
+		f.subs.enqueue(q)
 		return event.Errorf(event.CodeUnavailable, "the leader has not come to position %d yet; ask it again", o.Request)
 	case q.open[o.Request] == nil:
 		return token.Stale("position %d is not pending in subscription %q", o.Request, o.Name)
 	case o.Decline:
 		return nil
 	}
-	switch home, err := d.staysLocalAt(o.Request); {
+	switch home, err := f.staysLocalAt(o.Request); {
 	case err != nil:
 		return event.AsError(err)
 	case home:
@@ -253,8 +262,8 @@ func (d *dispatcher) admitClaim(body []byte) *event.Error {
 	return nil
 }
 
-func (d *dispatcher) staysLocalAt(p event.Position) (bool, error) {
-	v := d.node.View()
+func (f *forwarding) staysLocalAt(p event.Position) (bool, error) {
+	v := f.node.View()
 	defer v.Close()
 	r, _, err := views.RequestOf(v, p)
 	if err != nil {
@@ -268,7 +277,7 @@ func (d *dispatcher) staysLocalAt(p event.Position) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if d.staysLocal(&rec, &h, &r.Claims) || d.waitsForLocal(v, &rec, &h, &r) {
+	if f.staysLocal(&rec, &h, &r.Claims) || f.waitsForLocal(v, &rec, &h, &r) {
 		return true, nil
 	}
 	return hadLocalHandler(v, &rec, &h, &r)
@@ -276,16 +285,16 @@ func (d *dispatcher) staysLocalAt(p event.Position) (bool, error) {
 
 // carrierOf returns the next member of a link that can forward an in-memory (unrecorded) request, or nil. The second
 // result is true if such a member is available now or may be later.
-func (d *dispatcher) carrierOf(a *unrecordedRequest) (m *Member, there bool) {
-	for q := range d.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
+func (f *forwarding) carrierOf(a *unrecordedRequest) (m *Member, there bool) {
+	for q := range f.subs.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
 		if !q.Linked || q.Paused {
 			continue
 		}
-		m, later := q.nextCarrier(&a.record, &a.claims, d.node.Now())
+		m, later := q.nextCarrier(&a.record, &a.claims, f.node.Now())
 		if m != nil {
 			return m, true
 		}
-		there = there || later || len(q.members) == 0 && d.node.Now() < q.expectedUntil
+		there = there || later || len(q.members) == 0 && f.node.Now() < q.expectedUntil
 	}
 	return nil, there
 }

@@ -32,10 +32,10 @@ func (q *queue) awaitsLate(r *views.Request) bool {
 
 // delayLateCheck postpones an expired request until the next check for a late response, and returns true. It returns
 // false if the request has just finished such a delay.
-func (d *dispatcher) delayLateCheck(q *queue, it *item, r *views.Request) bool {
+func (f *forwarding) delayLateCheck(q *queue, it *item, r *views.Request) bool {
 	it.lateCheckDelayed = !it.lateCheckDelayed
 	if it.lateCheckDelayed {
-		d.setAside(q, it, min(max(time.Duration(d.node.Now()-r.Deadline)/4, minLateCheck), maxLateCheck))
+		f.setAside(q, it, min(max(time.Duration(f.node.Now()-r.Deadline)/4, minLateCheck), maxLateCheck))
 	}
 	return it.lateCheckDelayed
 }

@@ -27,13 +27,13 @@ func takesTurns(r *views.Request) bool { return r.Gather == 1 }
 
 // waitsForLocal reports whether links must wait before they forward a request that no cluster has claimed. They wait if
 // a local subscription has begun the request, or is about to begin it.
-func (d *dispatcher) waitsForLocal(v *core.View, rec *log.Record, h *event.Header, r *views.Request) bool {
+func (f *forwarding) waitsForLocal(v *core.View, rec *log.Record, h *event.Header, r *views.Request) bool {
 	if !takesTurns(r) || !r.Claims.Holder.IsZero() {
 		return false
 	}
-	young := d.node.Now() < rec.Stamp+int64(localFirstWait)
-	patient := d.node.Now() < rec.Stamp+min(int64(localRetryWait), (r.Deadline-rec.Stamp)/2)
-	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
+	young := f.node.Now() < rec.Stamp+int64(localFirstWait)
+	patient := f.node.Now() < rec.Stamp+min(int64(localRetryWait), (r.Deadline-rec.Stamp)/2)
+	for q := range f.subs.matcher.matching(h, rec.Stream, rec.Stamp) {
 		if q.Linked {
 			continue
 		}
@@ -41,7 +41,7 @@ func (d *dispatcher) waitsForLocal(v *core.View, rec *log.Record, h *event.Heade
 		if it.isBegun() && (patient || it.state == stateLeased) || q.hasEarlierAttempt(v, r.Attempts) {
 			return true
 		}
-		owes := it != nil && it.state != stateAside || it == nil && rec.Position > q.position(d.live)
+		owes := it != nil && it.state != stateAside || it == nil && rec.Position > q.position(f.subs.live)
 		if owes && young && !q.Paused && len(q.members) > 0 {
 			return true
 		}
@@ -76,11 +76,11 @@ func (it *item) isBegun() bool {
 }
 
 // waitsForLinks reports whether another cluster has claimed a request, or a link is about to claim it.
-func (d *dispatcher) waitsForLinks(rec *log.Record, h *event.Header, r *views.Request) bool {
+func (f *forwarding) waitsForLinks(rec *log.Record, h *event.Header, r *views.Request) bool {
 	if !takesTurns(r) {
 		return false
 	}
-	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
+	for q := range f.subs.matcher.matching(h, rec.Stream, rec.Stamp) {
 		if it := q.open[rec.Position]; q.Linked && it != nil && it.state == stateLeased {
 			return true
 		}

@@ -70,7 +70,7 @@ func (m *idModel) play(steps int) {
 	config := of("a")
 	config.MaxDeliver = 100
 	for step := 1; step <= steps; step++ {
-		if m.d.queues["s"] == nil {
+		if m.d.subs.queues["s"] == nil {
 			m.subscribe("s", config)
 		}
 		m.deliver()

@@ -82,7 +82,7 @@ func (d *dispatcher) mostUrgent(limit int, hides func(string) bool, last event.P
 	// list[limit-1].
 	cut := false
 	d.mu.Lock()
-	for name, q := range d.queues {
+	for name, q := range d.subs.queues {
 		l := q.lag(last)
 		if cut && byUrgency(l, list[limit-1]) > 0 || hides != nil && hides(name) {
 			continue

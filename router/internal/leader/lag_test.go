@@ -80,7 +80,7 @@ func crowd(n int) *dispatcher {
 	d := newDispatcher(nil, slog.New(slog.DiscardHandler), &counts{}, new(atomic.Bool))
 	for i := range n {
 		q := newQueue(views.Subscription{Config: event.Subscription{Name: fmt.Sprint(i)}})
-		q.live, d.queues[q.Config.Name] = true, q
+		q.live, d.subs.queues[q.Config.Name] = true, q
 	}
 	return d
 }
@@ -89,9 +89,9 @@ func TestOfManySubscriptionsTheMostUrgentAreChosen(t *testing.T) {
 	t.Parallel()
 	d := crowd(1000)
 	for i, name := range []string{"900", "800", "700", "600"} {
-		d.queues[name].add(&item{position: event.Position(i + 1)})
+		d.subs.queues[name].add(&item{position: event.Position(i + 1)})
 	}
-	d.queues["900"].Paused = true
+	d.subs.queues["900"].Paused = true
 	var got []string
 	for _, l := range d.mostUrgent(5, func(name string) bool { return name == "700" }, 10) {
 		got = append(got, l.Name)

@@ -13,7 +13,7 @@ import (
 func (d *dispatcher) tickQueue(q *queue, now int64) {
 	if q.adopting() && (now >= q.adoptUntil || q.needsNoAdoption()) {
 		q.adoptUntil = 0
-		d.enqueue(q)
+		d.subs.enqueue(q)
 	}
 	if now >= q.fetchedUntil {
 		q.fetchedUntil = 0
@@ -80,22 +80,22 @@ func (d *dispatcher) release(q *queue, m *Member) {
 			d.holdBriefly(q, it, q.tokenOf(it))
 			continue
 		}
-		d.ready(q, it)
+		d.subs.ready(q, it)
 	}
-	d.enqueue(q)
+	d.subs.enqueue(q)
 }
 
 // adopt lets a member continue a delivery that it received earlier, for example before it reconnected. It restarts the
 // delivery's timeout, and reports whether the member now holds the event.
 func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 	t, err := token.ParseFor(h.Token, h.Position)
-	if err != nil || t.Generation != q.Generation || !d.ofThisEpoch(h) {
+	if err != nil || t.Generation != q.Generation || !d.tokens.ofThisEpoch(h) {
 		return false
 	}
 	l := lease{member: m, term: t.Term, number: t.Lease, attempt: t.Attempt, until: d.node.Now() + int64(q.Config.AckWait)}
 	it := q.open[h.Position]
 	switch {
-	case it == nil && t.Term < d.term && h.Position > q.position(d.live) && h.Position <= q.start:
+	case it == nil && t.Term < d.tokens.term && h.Position > q.position(d.subs.live) && h.Position <= q.start:
 		// The previous leader delivered the event, and this leader has not scanned that far yet.
 		q.claim(h.Position, l)
 		return true
@@ -106,7 +106,7 @@ func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 		if !it.lease.is(t) {
 			return false
 		}
-	case t.Term > d.term, it.state == stateWaiting, it.blocked, t.IsCounted(it.attempts):
+	case t.Term > d.tokens.term, it.state == stateWaiting, it.blocked, t.IsCounted(it.attempts):
 		return false
 	}
 	d.hold(q, it, l)
@@ -133,7 +133,7 @@ func (q *queue) leasedBy(m *Member, h Held) *item {
 	t, err := token.ParseFor(h.Token, h.Position)
 	it := q.open[h.Position]
 	if err != nil || it == nil || it.state != stateLeased || it.lease.member != m ||
-		t.Generation != q.Generation || !it.lease.is(t) || !m.dispatcher.ofThisEpoch(h) {
+		t.Generation != q.Generation || !it.lease.is(t) || !m.dispatcher.tokens.ofThisEpoch(h) {
 		return nil
 	}
 	return it

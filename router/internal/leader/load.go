@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/router/internal/effectid"
 	"github.com/edri-io/edri/router/internal/subconfig"
 	"github.com/edri-io/edri/router/internal/views"
@@ -20,15 +19,15 @@ func (d *dispatcher) load() error {
 	now := d.node.Now()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.term, d.start = v.Term, v.Mark.Last
-	d.live = v.Mark.Last
+	d.tokens.term, d.start = v.Term, v.Mark.Last
+	d.subs.live = v.Mark.Last
 	d.nextCheckpoint = now + int64(checkpointTick)
 	d.unrecorded.begin(now)
 	keys, err := effectid.NewKeys(v)
 	if err != nil {
 		return err
 	}
-	d.effectKeys = keys
+	d.tokens.effectKeys, d.ids.keys = keys, keys
 	for s, err := range views.Subscriptions(v, "", "") {
 		if err != nil {
 			return err
@@ -37,9 +36,9 @@ func (d *dispatcher) load() error {
 			return err
 		}
 	}
-	d.garbage = true
+	d.cleanup.garbage = true
 	d.loaded.Store(true)
-	return d.loadUnanswered(v)
+	return d.answering.loadUnanswered(v)
 }
 
 // open builds the leader's in-memory state of one subscription. Members may still be handling pending events that they
@@ -53,13 +52,13 @@ func (d *dispatcher) open(v *core.View, s views.Subscription, now int64) error {
 	if err := q.loadBarriers(v); err != nil {
 		return err
 	}
-	if err := d.loadForms(v, q); err != nil {
+	if err := d.ids.loadForms(v, q); err != nil {
 		return err
 	}
 	if err := q.loadFindings(v); err != nil {
 		return err
 	}
-	if _, err := d.loadChanges(v, q); err != nil {
+	if _, err := d.filters.loadChanges(v, q); err != nil {
 		return err
 	}
 	pending := stateSuspect
@@ -86,22 +85,22 @@ func (d *dispatcher) open(v *core.View, s views.Subscription, now int64) error {
 	if len(q.open) > 0 || q.committed < d.start {
 		q.adoptUntil = now + int64(adoptionTime)
 	}
-	d.queues[s.Config.Name] = q
-	d.byGeneration[s.Generation] = q
-	d.matcher.add(q)
-	d.enqueue(q)
+	d.subs.queues[s.Config.Name] = q
+	d.subs.byGeneration[s.Generation] = q
+	d.subs.matcher.add(q)
+	d.subs.enqueue(q)
 	return nil
 }
 
 // remove makes the dispatcher forget a subscription. The caller must deal with the subscription's members.
 func (d *dispatcher) remove(q *queue) {
-	d.setLive(q, false)
-	delete(d.queues, q.Config.Name)
-	delete(d.byGeneration, q.Generation)
-	delete(d.changes, q)
-	d.matcher.remove(q)
-	if i := slices.Index(d.work, q); i >= 0 {
-		d.work = slices.Delete(d.work, i, i+1)
+	d.subs.setLive(q, false)
+	delete(d.subs.queues, q.Config.Name)
+	delete(d.subs.byGeneration, q.Generation)
+	delete(d.filters.changes, q)
+	d.subs.matcher.remove(q)
+	if i := slices.Index(d.subs.work, q); i >= 0 {
+		d.subs.work = slices.Delete(d.subs.work, i, i+1)
 	}
 }
 
@@ -114,8 +113,8 @@ func deletedUnderMember(name string) *event.Error {
 
 // reload updates the dispatcher after a subscription was created, changed, paused, resumed, moved or deleted.
 func (d *dispatcher) reload(v *core.View, name string) error {
-	d.garbage = true
-	old := d.queues[name]
+	d.cleanup.garbage = true
+	old := d.subs.queues[name]
 	s, found, err := views.SubscriptionOf(v, name)
 	if err != nil {
 		return err
@@ -130,11 +129,11 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		return nil
 	}
 	if old != nil && old.Generation == s.Generation {
-		d.matcher.remove(old)
+		d.subs.matcher.remove(old)
 		if old.Config.OrderingKey != s.Config.OrderingKey {
 			old.warnings.keyless = 0
 		}
-		d.warnOfRemovedHeaders(old.Config.Target, &s)
+		d.alarms.warnOfRemovedHeaders(old.Config.Target, &s)
 		old.Config, old.Paused, old.Note = s.Config, s.Paused, s.Note
 		old.Where, old.Actor = s.Where, s.Actor
 		old.Meaning = s.Meaning
@@ -145,16 +144,16 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		if err := old.loadBarriers(v); err != nil {
 			return err
 		}
-		d.dropAhead(old) // The filter may have changed.
-		d.matcher.add(old)
+		d.subs.dropAhead(old) // The filter may have changed.
+		d.subs.matcher.add(old)
 		for _, m := range slices.Clone(old.members) {
 			if err := m.superseded(old); err != nil {
 				m.leave(true)
 				m.end(err)
 			}
 		}
-		d.enqueue(old)
-		return d.reloadChanges(v, old)
+		d.subs.enqueue(old)
+		return d.filters.reloadChanges(v, old)
 	}
 	var members []*Member
 	if old != nil {
@@ -164,7 +163,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 	if err := d.open(v, s, d.node.Now()); err != nil {
 		return err
 	}
-	q := d.queues[name]
+	q := d.subs.queues[name]
 	// The subscription is new or was just moved by a seek, so no member has a delivery to resume.
 	q.adoptUntil, q.start = 0, 0
 	for _, m := range members {
@@ -173,26 +172,9 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		q.members = append(q.members, m)
 		q.credits += m.credits
 	}
-	d.chooseForm(q)
-	d.enqueue(q)
+	d.ids.chooseForm(q)
+	d.subs.enqueue(q)
 	return nil
-}
-
-// dropAhead drops the events that were read ahead, so that their positions are read again.
-func (d *dispatcher) dropAhead(q *queue) {
-	q.matched = q.position(d.live)
-	d.setLive(q, false)
-	q.more = false
-	q.ahead, q.aheadTo = nil, 0
-}
-
-// enqueue schedules a subscription that may have events to deliver, and wakes the dispatcher.
-func (d *dispatcher) enqueue(q *queue) {
-	if !q.queued {
-		q.queued = true
-		d.work = append(d.work, q)
-	}
-	wakeup.Send(d.inbox.wake)
 }
 
 func pop(p *positions) event.Position { return heap.Pop(p).(event.Position) }

@@ -215,7 +215,7 @@ func TestAWaitEndsWhenTheEventOfAnIdleSubscriptionIsPurged(t *testing.T) {
 		k.settle()
 		h.Apply(h.planPurge(1).Commit(0))
 		k.settle()
-		if w := (watch{to: 1}); !w.handledBy(k.d.queues["s"], k.d.live) {
+		if w := (watch{to: 1}); !w.handledBy(k.d.subs.queues["s"], k.d.subs.live) {
 			t.Errorf("paused: %v: the wait goes on", paused)
 		}
 	}

@@ -99,14 +99,14 @@ func (r *Leader) Join(j Join) (*Member, error) {
 
 func (d *dispatcher) join(j Join, program uint64) (*Member, error) {
 	m := &Member{dispatcher: d, name: j.Name, version: j.Version, encode: j.Encode, ready: make(chan struct{}, 1)}
-	q := d.queues[j.Subscription]
+	q := d.subs.queues[j.Subscription]
 	if q == nil {
-		return nil, d.notFound(j.Subscription)
+		return nil, d.subs.notFound(j.Subscription)
 	}
 	if err := m.superseded(q); err != nil {
 		return nil, err
 	}
-	change, err := d.unseenChange(q)
+	change, err := d.filters.unseenChange(q)
 	if err != nil {
 		return nil, err
 	}
@@ -129,8 +129,8 @@ func (d *dispatcher) join(j Join, program uint64) (*Member, error) {
 			m.lose(h)
 		}
 	}
-	d.chooseForm(q)
-	d.enqueue(q)
+	d.ids.chooseForm(q)
+	d.subs.enqueue(q)
 	return m, nil
 }
 
@@ -178,7 +178,7 @@ func (m *Member) AddCredits(n int) error {
 	}
 	m.setCredits(m.credits + n)
 	m.throttle()
-	d.enqueue(m.queue)
+	d.subs.enqueue(m.queue)
 	return nil
 }
 
@@ -216,15 +216,15 @@ func (m *Member) GiveBack(held []Held) {
 	for _, h := range held {
 		m.giveBack(h)
 	}
-	d.enqueue(m.queue)
+	d.subs.enqueue(m.queue)
 }
 
 func (m *Member) giveBack(h Held) {
 	d := m.dispatcher
 	if a := d.unrecorded.heldBy(m, h); a != nil {
-		d.askAgain(a, "")
+		d.unrecorded.askAgain(a, "")
 	} else if it := m.queue.leasedBy(m, h); it != nil {
-		d.ready(m.queue, it)
+		d.subs.ready(m.queue, it)
 	} else if l, ok := m.queue.claims[h.Position]; ok && l.member == m {
 		delete(m.queue.claims, h.Position)
 	}
@@ -240,7 +240,7 @@ func (m *Member) Leave(graceful bool) {
 
 func (m *Member) leave(graceful bool) {
 	d, q := m.dispatcher, m.queue
-	d.askOthers(m, graceful)
+	d.unrecorded.askOthers(m, graceful)
 	m.refundAll()
 	if !m.here() {
 		return
@@ -289,7 +289,7 @@ func (m *Member) deliver(d *Delivery) {
 	size := len(m.out)
 	m.mu.Unlock()
 	if m.fetch != nil {
-		m.dispatcher.fetched(m, size)
+		m.dispatcher.fetches.fetched(m, size)
 		return
 	}
 	wakeup.Send(m.ready)
@@ -306,7 +306,7 @@ func (m *Member) lose(h Held) {
 func (m *Member) loseAll(q *queue) {
 	for p, it := range q.open {
 		if it.state == stateLeased && it.lease.member == m {
-			m.lose(Held{p, m.dispatcher.encodeToken(q.tokenOf(it))})
+			m.lose(Held{p, m.dispatcher.tokens.encodeToken(q.tokenOf(it))})
 			it.lease.refund()
 		}
 	}

@@ -20,58 +20,58 @@ func (d *dispatcher) note(notes []any) error {
 		case note.Done:
 			d.counts.settled(n.Verb, n.Dead)
 			d.answering.settled(n.Position)
-			d.retryPostponed(n.Position)
-			if q := d.byGeneration[n.Generation]; q != nil {
+			d.links.retryPostponed(n.Position)
+			if q := d.subs.byGeneration[n.Generation]; q != nil {
 				d.counts.took(q.open[n.Position], n.Verb, now)
 				q.attempts.finish(n.Dead)
 				if n.Barrier != 0 {
 					q.addBarrier(n.Position, n.Barrier)
 				}
 				q.done(n.Position)
-				d.enqueue(q)
+				d.subs.enqueue(q)
 			}
 		case note.Skipped:
-			if q := d.byGeneration[n.Generation]; q != nil {
+			if q := d.subs.byGeneration[n.Generation]; q != nil {
 				q.revoke(q.open[n.Position])
 			}
 		case note.Waiting:
 			d.counts.settled(n.Verb, false)
-			if q := d.byGeneration[n.Generation]; q != nil {
+			if q := d.subs.byGeneration[n.Generation]; q != nil {
 				d.counts.took(q.open[n.Position], n.Verb, now)
 				q.attempts.Failed++
 				d.failed(q, n)
 			}
 		case note.Ready:
-			if q := d.byGeneration[n.Generation]; q != nil {
+			if q := d.subs.byGeneration[n.Generation]; q != nil {
 				d.waited(q, n)
 			}
 		case note.Returned:
-			if q := d.byGeneration[n.Generation]; q != nil && q.open[n.Position] == nil {
+			if q := d.subs.byGeneration[n.Generation]; q != nil && q.open[n.Position] == nil {
 				it := &item{position: n.Position, attempts: n.Attempts}
 				q.add(it)
-				d.ready(q, it)
+				d.subs.ready(q, it)
 			}
 		case note.Dismissed:
-			if q := d.byGeneration[n.Generation]; q != nil {
+			if q := d.subs.byGeneration[n.Generation]; q != nil {
 				q.removeBarrier(n.Position)
-				d.enqueue(q)
+				d.subs.enqueue(q)
 			}
 		case note.Advanced:
-			if q := d.byGeneration[n.Generation]; q != nil {
-				d.advanced(q, n.To)
+			if q := d.subs.byGeneration[n.Generation]; q != nil {
+				d.cursors.advanced(q, n.To)
 			}
 		case note.Lost:
-			if q := d.byGeneration[n.Generation]; q != nil {
+			if q := d.subs.byGeneration[n.Generation]; q != nil {
 				d.lost(q, n.From, n.To)
 			}
 		case note.Deleted:
-			if q := d.byGeneration[n.Generation]; q != nil && !q.live {
+			if q := d.subs.byGeneration[n.Generation]; q != nil && !q.live {
 				// Search for the next match again, so that even a subscription without members moves past these events.
-				d.dropAhead(q)
-				d.enqueue(q)
+				d.subs.dropAhead(q)
+				d.subs.enqueue(q)
 			}
 		case note.Forgotten:
-			d.forgotten(n)
+			d.cleanup.forgotten(n)
 		case note.Subscription:
 			if err := d.changed(n.Name); err != nil {
 				return err
@@ -88,13 +88,13 @@ func (d *dispatcher) note(notes []any) error {
 		case note.Request:
 			// The request has ended. Its callers are woken elsewhere, by waiting.wake.
 			delete(d.answering.open, n.Position)
-			d.retryPostponed(n.Position)
+			d.links.retryPostponed(n.Position)
 		case note.Superseded:
 			d.supersede(n)
 		case note.Repeated:
-			d.alarmRepeated(n)
+			d.alarms.alarmRepeated(n)
 		case note.Declined:
-			d.retryPostponed(n.Position)
+			d.links.retryPostponed(n.Position)
 		case note.Target:
 			// There is nothing to do here, because Leader.observe handles this notification.
 		default:
@@ -122,10 +122,10 @@ func (d *dispatcher) failed(q *queue, n note.Waiting) {
 		if q.isolated == n.Position {
 			q.isolated = 0 // The event now waits for its retry, so the next event that may cause crashes can be tried.
 		}
-		d.enqueue(q) // The failed delivery is no longer in flight, which makes room for another.
+		d.subs.enqueue(q) // The failed delivery is no longer in flight, which makes room for another.
 		return
 	}
-	d.ready(q, it)
+	d.subs.ready(q, it)
 }
 
 // waited makes an event ready after its backoff has ended, or after it was redriven.
@@ -139,5 +139,5 @@ func (d *dispatcher) waited(q *queue, n note.Ready) {
 	case it.state != stateWaiting:
 		return
 	}
-	d.ready(q, it)
+	d.subs.ready(q, it)
 }

@@ -70,7 +70,7 @@ func (q *queue) put(it *item, s state) {
 func (q *queue) revoke(it *item) {
 	if it != nil && it.state == stateLeased && it.lease.member != nil {
 		m := it.lease.member
-		m.lose(Held{it.position, m.dispatcher.encodeToken(q.tokenOf(it))})
+		m.lose(Held{it.position, m.dispatcher.tokens.encodeToken(q.tokenOf(it))})
 	}
 }
 

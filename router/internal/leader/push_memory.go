@@ -90,8 +90,8 @@ func (m *Member) throttle() {
 		m.setCredits(m.credits + m.withheld)
 		m.withheld = 0
 		// Schedule more deliveries only if the subscription was not deleted or moved by a seek meanwhile.
-		if d := m.dispatcher; d.byGeneration[m.queue.Generation] == m.queue {
-			d.enqueue(m.queue)
+		if d := m.dispatcher; d.subs.byGeneration[m.queue.Generation] == m.queue {
+			d.subs.enqueue(m.queue)
 		}
 	}
 }

@@ -40,7 +40,7 @@ type queue struct {
 	absent                []absentProgram // programs that lost their connections, oldest first
 
 	committed, proposed, matched event.Position
-	// live is true if the subscription has caught up: it has seen all events up to dispatcher.live. During that time,
+	// live is true if the subscription has caught up: it has seen all events up to subscriptions.live. During that time,
 	// q.matched is not updated.
 	live bool
 	// This flag is true if the leader found a matching event beyond q.matched, but no member had capacity for it.
@@ -60,7 +60,7 @@ type queue struct {
 	oldest event.Position
 	in     [states]int // the number of unfinished events in each state
 	fresh  []*item     // the unfinished events beyond q.proposed, in ascending order
-	// This counter rises whenever the leader starts over after a failed move of the cursor (see dispatcher.rewind). The
+	// This counter rises whenever the leader starts over after a failed move of the cursor (see cursors.rewind). The
 	// leader ignores the results of proposals that it made under an older value.
 	chain uint64
 
@@ -87,7 +87,7 @@ type queue struct {
 	// adoptUntil is the time until which a new leader delivers nothing, and waits for members to reconnect. It is 0
 	// once that time has passed, or if there is no need to wait (see needsNoAdoption).
 	adoptUntil int64
-	queued     bool // true if the queue is in dispatcher.work
+	queued     bool // true if the queue is in subscriptions.work
 	pace       pace
 	attempts   AttemptCounts
 	pinned     event.Position

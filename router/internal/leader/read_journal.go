@@ -24,13 +24,13 @@ func (d *dispatcher) feed() (more bool, err error) {
 	defer v.Close()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if v.Mark.Last <= d.live || d.liveQueues == 0 {
+	if v.Mark.Last <= d.subs.live || d.subs.liveQueues == 0 {
 		return false, nil // Subscriptions that are behind get their events from serveFresh instead.
 	}
 	if d.inbox.behind() {
 		return true, nil // Load the subscription changes first, because a new filter may apply to events in this view.
 	}
-	from := max(d.live+1, v.Journal().First())
+	from := max(d.subs.live+1, v.Journal().First())
 	r := v.Journal().Read(log.Query{From: from, To: from + batchFed - 1})
 	defer r.Close()
 	var cache filter.Cache
@@ -41,7 +41,7 @@ func (d *dispatcher) feed() (more bool, err error) {
 			return false, err
 		}
 		cache.Reset()
-		for q := range d.matcher.candidates(&h) {
+		for q := range d.subs.matcher.candidates(&h) {
 			if !q.live || rec.Position <= q.matched || !q.findings.matches(&q.Subscription, &rec, &h, &cache) {
 				continue
 			}
@@ -49,7 +49,7 @@ func (d *dispatcher) feed() (more bool, err error) {
 				return false, err
 			}
 		}
-		d.live = rec.Position
+		d.subs.live = rec.Position
 		if cache.Work() >= batchExamined {
 			return true, nil
 		}
@@ -57,39 +57,27 @@ func (d *dispatcher) feed() (more bool, err error) {
 	if err := r.Err(); err != nil {
 		return false, ignoreCompacted(err)
 	}
-	d.live = min(from+batchFed-1, v.Mark.Last) // This also moves past purged events.
-	return d.live < v.Mark.Last, nil
+	d.subs.live = min(from+batchFed-1, v.Mark.Last) // This also moves past purged events.
+	return d.subs.live < v.Mark.Last, nil
 }
 
 // give passes a new event to a subscription that has caught up. If the event cannot be delivered now, the subscription
 // counts as behind again, and reads the event from the journal later.
 func (d *dispatcher) give(v *core.View, q *queue, rec *log.Record, h *event.Header) error {
 	if q.Paused || q.free() == 0 || q.full() || len(q.again) > 0 {
-		d.setLive(q, false)
+		d.subs.setLive(q, false)
 		q.more, q.matched = true, rec.Position-1
-		d.enqueue(q)
+		d.subs.enqueue(q)
 		return nil
 	}
 	return d.take(v, q, rec, h)
 }
 
-// setLive records whether a subscription has caught up with the journal.
-func (d *dispatcher) setLive(q *queue, live bool) {
-	if q.live != live {
-		q.live = live
-		if live {
-			d.liveQueues++
-		} else {
-			d.liveQueues--
-		}
-	}
-}
-
 // serveAll gives a turn to each subscription that has work, in the order of their priority.
 func (d *dispatcher) serveAll() (more bool, err error) {
 	d.mu.Lock()
-	work := d.work
-	d.work = nil
+	work := d.subs.work
+	d.subs.work = nil
 	for _, q := range work {
 		q.queued = false
 	}
@@ -105,7 +93,7 @@ func (d *dispatcher) serveAll() (more bool, err error) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		for _, q := range work {
-			d.enqueue(q)
+			d.subs.enqueue(q)
 		}
 		return true, nil
 	}
@@ -116,14 +104,14 @@ func (d *dispatcher) serveAll() (more bool, err error) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return len(d.work) > 0, nil
+	return len(d.subs.work) > 0, nil
 }
 
 // serve delivers one batch of a subscription's events.
 func (d *dispatcher) serve(v *core.View, q *queue) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.byGeneration[q.Generation] != q || !q.hasWork() {
+	if d.subs.byGeneration[q.Generation] != q || !q.hasWork() {
 		return nil // The queue was removed, or it will be scheduled again when it has work.
 	}
 	if q.adopting() && q.needsNoAdoption() {
@@ -139,7 +127,7 @@ func (d *dispatcher) serve(v *core.View, q *queue) error {
 		return err
 	}
 	if q.hasWork() {
-		d.enqueue(q)
+		d.subs.enqueue(q)
 	}
 	return nil
 }
@@ -177,11 +165,11 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 	if q.live || q.full() {
 		return nil
 	}
-	if d.liveQueues == 0 {
-		d.live = v.Mark.Last // The method feed does not update d.live while no subscription has caught up.
+	if d.subs.liveQueues == 0 {
+		d.subs.live = v.Mark.Last // The method feed does not update d.subs.live while no subscription has caught up.
 	}
 	if j := v.Journal(); len(q.ahead) > 0 && (q.deletions != j.Deletions() || q.ahead[0].Position < j.First()) {
-		d.dropAhead(q) // Some of these events may have been deleted since they were read.
+		d.subs.dropAhead(q) // Some of these events may have been deleted since they were read.
 	}
 	if len(q.ahead) == 0 {
 		if err := d.read(v, q); err != nil {
@@ -204,7 +192,7 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 		q.matched = q.ahead[0].Position - 1
 	} else {
 		q.ahead, q.matched = nil, max(q.matched, q.aheadTo)
-		d.setLive(q, q.matched >= d.live && !q.more)
+		d.subs.setLive(q, q.matched >= d.subs.live && !q.more)
 	}
 	if q.claimsTo <= q.matched {
 		// The scan has passed all events that reconnecting members reported. Any that it did not find do not match the
@@ -212,7 +200,7 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 		q.claims, q.claimsTo = nil, 0
 	}
 	if len(q.uncovered) > 0 {
-		d.advance(q)
+		d.cursors.advance(q)
 	}
 	return nil
 }
@@ -226,7 +214,7 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 	}
 	query := subconfig.Query(&q.Config)
 	// Retention or a purge may have deleted the next events. The read then starts after them.
-	query.From, query.To = max(q.matched+1, v.Journal().Begin(query)), d.live
+	query.From, query.To = max(q.matched+1, v.Journal().Begin(query)), d.subs.live
 	want := min(q.free(), batchEvents)
 	if q.claimsTo > q.matched {
 		want = batchEvents

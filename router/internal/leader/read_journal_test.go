@@ -15,7 +15,7 @@ func readAheadStage(t *testing.T) (*stage, *seat) {
 	m := s.join("s", "m", 1)
 	s.run()
 	m.gets("1")
-	if got := len(s.d.queues["s"].ahead); got != 3 {
+	if got := len(s.d.subs.queues["s"].ahead); got != 3 {
 		t.Fatalf("%d events were read ahead, want 3", got)
 	}
 	return s, m

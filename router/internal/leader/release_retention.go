@@ -39,10 +39,23 @@ func holdOf(q *queue) holdLimits {
 	return holdLimits{q.Config.MaxHoldAge, uint64(q.Config.MaxHoldBytes)}
 }
 
+// The type pinReleaser lets retention delete the events that were held back for too long.
+type pinReleaser struct {
+	node  Node
+	inbox *inbox
+	subs  *subscriptions
+
+	// The method releaseHeld scans the pins, which are rows that keep retention from deleting events. These fields hold
+	// the last pin that it checked, and the number of its operations that are still in flight.
+	looked    core.Pin
+	releasing int
+}
+
 // pinScan is the state and the result of one search for pins that have exceeded their limits. A pin is a row that keeps
 // retention from deleting events.
 type pinScan struct {
-	d      *dispatcher
+	subs   *subscriptions
+	looked *core.Pin // the last pin that any scan has checked
 	v      *core.View
 	now    int64
 	wanted event.Position // the first position that retention would keep if nothing held it back
@@ -57,11 +70,11 @@ type pinScan struct {
 
 // releaseHeld finds the subscriptions, dead letters and requests that have blocked retention beyond their age or size
 // limits. It proposes to let retention delete their old events.
-func (d *dispatcher) releaseHeld(now int64) error {
-	if d.releasing > 0 {
+func (r *pinReleaser) releaseHeld(now int64) error {
+	if r.releasing > 0 {
 		return nil
 	}
-	v := d.node.View()
+	v := r.node.View()
 	defer v.Close()
 	wanted, err := v.Wanted(now)
 	if err != nil {
@@ -71,7 +84,7 @@ func (d *dispatcher) releaseHeld(now int64) error {
 	if err != nil {
 		return ignoreCompacted(err)
 	}
-	h := pinScan{d: d, v: v, now: now, wanted: wanted, ruled: max(wanted, ruled), until: map[holdLimits]event.Position{}}
+	h := pinScan{subs: r.subs, looked: &r.looked, v: v, now: now, wanted: wanted, ruled: max(wanted, ruled), until: map[holdLimits]event.Position{}}
 	if err := h.look(); err != nil {
 		return ignoreCompacted(err)
 	}
@@ -82,20 +95,20 @@ func (d *dispatcher) releaseHeld(now int64) error {
 			return ignoreCompacted(err)
 		}
 		if body != nil {
-			d.propose(body)
+			r.propose(body)
 		}
 	}
 	for batch := range slices.Chunk(h.unpinned, routerop.MaxRelease) {
-		d.propose(routerop.EncodeUnpin(batch))
+		r.propose(routerop.EncodeUnpin(batch))
 	}
 	return nil
 }
 
 // propose enqueues an operation that unblocks retention. If it fails, a later call of releaseHeld proposes it again.
-func (d *dispatcher) propose(body []byte) {
-	d.releasing++
-	d.node.Enqueue(ops.Release, body, func(*event.Error) {
-		d.inbox.add(outcome{then: func() { d.releasing-- }})
+func (r *pinReleaser) propose(body []byte) {
+	r.releasing++
+	r.node.Enqueue(ops.Release, body, func(*event.Error) {
+		r.inbox.add(outcome{then: func() { r.releasing-- }})
 	})
 }
 
@@ -103,7 +116,7 @@ func (d *dispatcher) propose(body []byte) {
 // scan stopped.
 func (h *pinScan) look() error {
 	looked := 0
-	for p, err := range h.v.Pins(rows.Table, h.d.looked, h.ruled) {
+	for p, err := range h.v.Pins(rows.Table, *h.looked, h.ruled) {
 		if err != nil {
 			return err
 		}
@@ -111,12 +124,12 @@ func (h *pinScan) look() error {
 		if looked > maxHeldLooked || len(h.generations) >= maxHeldReleases {
 			return nil
 		}
-		h.d.looked = p
+		*h.looked = p
 		if err := h.checkPin(p); err != nil {
 			return err
 		}
 	}
-	h.d.looked = core.Pin{}
+	*h.looked = core.Pin{}
 	return nil
 }
 
@@ -133,7 +146,7 @@ func (h *pinScan) checkPin(p core.Pin) error {
 			return h.unpin(p.Position, q, id)
 		}
 	case len(p.Name) == 9 && p.Name[0] == rows.KindProgress:
-		if q := h.d.byGeneration[binary.BigEndian.Uint64(p.Name[1:])]; q != nil {
+		if q := h.subs.byGeneration[binary.BigEndian.Uint64(p.Name[1:])]; q != nil {
 			return h.release(p.Position, q)
 		}
 	}
@@ -186,8 +199,8 @@ func (h *pinScan) passed(of holdLimits) (event.Position, error) {
 // queueOf finds a subscription by its id.
 func (h *pinScan) queueOf(id uint64) *queue {
 	if h.byID == nil {
-		h.byID = make(map[uint64]*queue, len(h.d.queues))
-		for _, q := range h.d.queues {
+		h.byID = make(map[uint64]*queue, len(h.subs.queues))
+		for _, q := range h.subs.queues {
 			h.byID[q.ID] = q
 		}
 	}
@@ -207,8 +220,8 @@ func (d *dispatcher) lost(q *queue, from, to event.Position) {
 		q.revoke(it)
 		q.done(p)
 	}
-	if q.position(d.live) < to {
-		d.setLive(q, false)
+	if q.position(d.subs.live) < to {
+		d.subs.setLive(q, false)
 		q.matched = to
 		q.ahead = slices.DeleteFunc(q.ahead, func(r log.Record) bool { return gone(r.Position) })
 		if len(q.ahead) == 0 {
@@ -219,9 +232,9 @@ func (d *dispatcher) lost(q *queue, from, to event.Position) {
 		// The stored cursor has jumped, so the proposals in flight that move it will have no effect. Propose again to
 		// store the remaining events as pending.
 		q.committed = to
-		d.rewind(q)
+		d.cursors.rewind(q)
 	}
-	d.enqueue(q)
+	d.subs.enqueue(q)
 }
 
 // planRelease returns the operation that gives up a subscription's events before q.releaseBefore. Apply cannot read the

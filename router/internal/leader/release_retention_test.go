@@ -179,7 +179,7 @@ func TestPausedSubscriptionHoldsRetentionBackForAWhile(t *testing.T) {
 		t.Errorf("delivered %q", got)
 	}
 	k.wait(0)
-	h.Must(ack("s", k.d.queues["s"].Generation, 5))
+	h.Must(ack("s", k.d.subs.queues["s"].Generation, 5))
 	h.publish(1)
 	k.settle()
 	if got := m.taken(); got != "8" { // 7 announces the lost events
@@ -286,7 +286,7 @@ func TestWhatIsLostLeavesTheLeadersMemory(t *testing.T) {
 		t.Errorf("then %q", got)
 	}
 	k.wait(0)
-	q := k.d.queues["s"]
+	q := k.d.subs.queues["s"]
 	if q.in[stateLeased] != 1 || len(q.fresh) != 0 {
 		t.Errorf("%d in flight, %d fresh", q.in[stateLeased], len(q.fresh))
 	}

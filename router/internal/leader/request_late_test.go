@@ -81,7 +81,7 @@ func TestALinkLooksForALateResponseWhileTheOutcomeIsKnown(t *testing.T) {
 	link.givesBack(p)
 	s.pass(requests.OutcomeKept)
 	s.wait(time.Second)
-	if len(s.d.queues[shared].open) != 0 {
+	if len(s.d.subs.queues[shared].open) != 0 {
 		t.Errorf("the link keeps a forgotten request: %s", s.dump())
 	}
 }

@@ -200,9 +200,9 @@ func (s *stage) wait(d time.Duration) {
 // dump says how the queues are.
 func (s *stage) dump() string {
 	var b strings.Builder
-	for name, q := range s.d.queues {
+	for name, q := range s.d.subs.queues {
 		fmt.Fprintf(&b, "%s: committed %d proposed %d matched %d live %v(%d) more %v ahead %d adopt %d credits %d in flight %d lone %d claims %d to %d\n",
-			name, q.committed, q.proposed, q.matched, q.live, s.d.live, q.more, len(q.ahead), q.adoptUntil, q.credits, q.in[stateLeased], q.isolated, len(q.claims), q.claimsTo)
+			name, q.committed, q.proposed, q.matched, q.live, s.d.subs.live, q.more, len(q.ahead), q.adoptUntil, q.credits, q.in[stateLeased], q.isolated, len(q.claims), q.claimsTo)
 		for _, p := range slices.Sorted(mapsKeys(q.open)) {
 			it := q.open[p]
 			fmt.Fprintf(&b, "  %d key %d attempts %d state %d blocked %v lease %d.%d\n", p, it.key, it.attempts, it.state, it.blocked, it.lease.term, it.lease.number)

@@ -135,8 +135,8 @@ func (r *Leader) Stats() (Stats, error) {
 func (d *dispatcher) stats(s *Stats) error {
 	oldest := event.Position(0)
 	d.mu.Lock()
-	s.Subscriptions = len(d.queues)
-	for _, q := range d.queues {
+	s.Subscriptions = len(d.subs.queues)
+	for _, q := range d.subs.queues {
 		s.Members += q.memberCount()
 		s.InFlight += q.in[stateLeased]
 		s.Pending += len(q.open)

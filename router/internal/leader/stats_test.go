@@ -20,6 +20,7 @@ func (s *stage) expectStats(want Stats) {
 // count makes the dispatcher count where the router looks.
 func (s *stage) count() *stage {
 	s.d.counts = &s.router.counts
+	s.d.cleanup.counts = s.d.counts
 	return s
 }
 

@@ -75,9 +75,9 @@ func (q *queue) grace() time.Duration {
 }
 
 // checkStuck raises an alarm for each subscription that has waiting events, but has finished none for a long time.
-func (d *dispatcher) checkStuck(now int64) error {
+func (a *alarms) checkStuck(now int64) error {
 	var stuck []*queue
-	for _, q := range d.queues {
+	for _, q := range a.subs.queues {
 		q.pace.look(now, q.waits(), q.grace)
 		if q.pace.since != 0 {
 			stuck = append(stuck, q)
@@ -88,7 +88,7 @@ func (d *dispatcher) checkStuck(now int64) error {
 	})
 	var told []string
 	if len(stuck) > 0 {
-		v := d.node.View()
+		v := a.node.View()
 		defer v.Close()
 		for _, q := range stuck[:min(len(stuck), maxAlarms)] {
 			what, err := q.tellOldest(v)
@@ -99,14 +99,14 @@ func (d *dispatcher) checkStuck(now int64) error {
 			core.PrivateAlarm{
 				Text: q.stuckSince() + what + "; " + q.tellMembers(), Public: q.stuckSince() + "; " + q.tellMembers(),
 				Object: core.Subscriptions, Name: q.Config.Name,
-			}.Raise(d.node, told[len(told)-1])
+			}.Raise(a.node, told[len(told)-1])
 		}
 	}
 	if others := len(stuck) - len(told); others > 0 {
 		told = append(told, stuckAlarm) // The summary alarm's subject is the prefix without a name.
-		d.node.Alarm(stuckAlarm, event.FormatCount(others, "more subscription is", "more subscriptions are")+" stuck")
+		a.node.Alarm(stuckAlarm, event.FormatCount(others, "more subscription is", "more subscriptions are")+" stuck")
 	}
-	d.node.ClearAlarms(stuckAlarm, told)
+	a.node.ClearAlarms(stuckAlarm, told)
 	return nil
 }
 

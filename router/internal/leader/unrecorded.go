@@ -57,6 +57,13 @@ type Response struct {
 
 // unrecordedRequests holds the unanswered requests that exist only in the leader's memory, and not in the journal.
 type unrecordedRequests struct {
+	node   Node
+	inbox  *inbox
+	subs   *subscriptions
+	links  *forwarding
+	tokens *tokens
+	ids    *effectIDs
+
 	last    event.Position // the last synthetic position that was assigned
 	open    map[event.Position]*unrecordedRequest
 	waiting map[string][]*unrecordedRequest // the requests without a member, by type, oldest first
@@ -105,7 +112,7 @@ func (r *Leader) Ask(ctx context.Context, principal string, request []byte) (Res
 	if err != nil {
 		return Response{}, err
 	}
-	a, err := d.ask(principal, &o)
+	a, err := d.unrecorded.ask(principal, &o)
 	d.mu.Unlock()
 	if err != nil {
 		return Response{}, err
@@ -119,7 +126,7 @@ func (r *Leader) Ask(ctx context.Context, principal string, request []byte) (Res
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		if d.unrecorded.open[a.record.Position] == a && a.member != nil {
-			a.member.lose(d.heldOf(a)) // Tell the handler that it can stop.
+			a.member.lose(d.unrecorded.heldOf(a)) // Tell the handler that it can stop.
 		}
 		d.unrecorded.drop(a)
 		return Response{Deadline: a.deadline}, nil
@@ -127,7 +134,7 @@ func (r *Leader) Ask(ctx context.Context, principal string, request []byte) (Res
 }
 
 // ask delivers an in-memory request to a member. If no member is free, it queues the request.
-func (d *dispatcher) ask(principal string, o *routerop.Send) (*unrecordedRequest, error) {
+func (s *unrecordedRequests) ask(principal string, o *routerop.Send) (*unrecordedRequest, error) {
 	encoded := bytes.Clone(o.Event)
 	h, err := event.ScanHeader(encoded)
 	if err != nil {
@@ -137,28 +144,28 @@ func (d *dispatcher) ask(principal string, o *routerop.Send) (*unrecordedRequest
 	if stream == "" {
 		stream = string(h.DefaultStream())
 	}
-	now := d.node.Now()
+	now := s.node.Now()
 	a := &unrecordedRequest{
 		record: log.Record{Stamp: now, Stream: stream, Event: encoded, Actor: principal, Origin: o.Origin},
 		header: h, typ: string(h.Type), deadline: now + o.Timeout, done: make(chan Response, 1),
 	}
-	m, there := d.answerer(a)
+	m, there := s.answerer(a)
 	switch {
-	case !there && d.inbox.behind():
+	case !there && s.inbox.behind():
 		return nil, errBehind()
-	case !there && !d.unrecorded.expects(a.typ, now):
+	case !there && !s.expects(a.typ, now):
 		return nil, noAnswerer(a.typ)
-	case m == nil && len(d.unrecorded.waiting[a.typ]) >= maxWaiting:
+	case m == nil && len(s.waiting[a.typ]) >= maxWaiting:
 		return nil, event.Errorf(event.CodeOverloaded, "%d requests of type %s wait for a member that is free, and no more may", maxWaiting, a.typ)
 	}
-	d.unrecorded.last++
-	a.record.Position = d.unrecorded.last
-	d.unrecorded.open[a.record.Position] = a
+	s.last++
+	a.record.Position = s.last
+	s.open[a.record.Position] = a
 	if m == nil {
-		d.unrecorded.waiting[a.typ] = append(d.unrecorded.waiting[a.typ], a)
+		s.waiting[a.typ] = append(s.waiting[a.typ], a)
 		return a, nil
 	}
-	d.askMember(a, m)
+	s.askMember(a, m)
 	return a, nil
 }
 
@@ -173,9 +180,9 @@ func (s *unrecordedRequests) expects(typ string, now int64) bool {
 
 // answerer returns the next member that can take the request now, or nil. The second result is true if some member
 // answers the request's type, even if that member is busy. Links are used only if no local member answers the type.
-func (d *dispatcher) answerer(a *unrecordedRequest) (m *Member, there bool) {
+func (s *unrecordedRequests) answerer(a *unrecordedRequest) (m *Member, there bool) {
 	linked := false
-	for q := range d.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
+	for q := range s.subs.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
 		linked = linked || q.Linked
 		if q.Paused || q.Linked {
 			continue
@@ -193,7 +200,7 @@ func (d *dispatcher) answerer(a *unrecordedRequest) (m *Member, there bool) {
 		}
 	}
 	if linked && !there {
-		return d.carrierOf(a)
+		return s.links.carrierOf(a)
 	}
 	return nil, there
 }
@@ -206,26 +213,26 @@ func (a *unrecordedRequest) hasPassedLinks() bool {
 
 // askMember delivers an in-memory (unrecorded) request to a member. It counts against the number of deliveries that the
 // member accepts.
-func (d *dispatcher) askMember(a *unrecordedRequest, m *Member) {
+func (s *unrecordedRequests) askMember(a *unrecordedRequest, m *Member) {
 	q := m.queue
-	d.leases++
+	s.tokens.leases++
 	m.credits--
 	q.credits--
-	a.member, a.lease, a.attempts = m, d.leases, a.attempts+1
+	a.member, a.lease, a.attempts = m, s.tokens.leases, a.attempts+1
 	wait := int64(q.Config.AckWait)
-	a.until = d.node.Now() + wait
+	a.until = s.node.Now() + wait
 	out := &Delivery{
 		Record: &a.record, Attempt: a.attempts, Generation: q.Generation, Lease: wait, RequestDeadline: a.deadline,
-		Token: d.heldOf(a).Token, Last: a.attempts == maxAsked,
+		Token: s.heldOf(a).Token, Last: a.attempts == maxAsked,
 	}
-	d.identifyUnrecorded(m, out)
+	s.ids.identifyUnrecorded(m, out)
 	m.deliver(out)
 }
 
 // heldOf returns the position and token by which the member refers to a request.
-func (d *dispatcher) heldOf(a *unrecordedRequest) Held {
-	t := token.Token{Generation: a.member.queue.Generation, Attempt: a.attempts, Position: a.record.Position, Term: d.term, Lease: a.lease}
-	return Held{a.record.Position, d.encodeToken(t)}
+func (s *unrecordedRequests) heldOf(a *unrecordedRequest) Held {
+	t := token.Token{Generation: a.member.queue.Generation, Attempt: a.attempts, Position: a.record.Position, Term: s.tokens.term, Lease: a.lease}
+	return Held{a.record.Position, s.tokens.encodeToken(t)}
 }
 
 // heldBy looks up the request of a delivery. It returns nil unless the member still holds the request under the same

@@ -26,14 +26,14 @@ func (m *Member) Answer(settle, response []byte) *event.Error {
 	case a == nil:
 		return token.Stale("the request is over, or another member was asked")
 	case s.Verb == routerop.VerbNak:
-		d.askAgain(a, string(s.Reason))
+		d.unrecorded.askAgain(a, string(s.Reason))
 	case s.Verb == routerop.VerbPark:
-		d.refuse(a, string(s.Reason))
+		d.unrecorded.refuse(a, string(s.Reason))
 	case s.Verb == routerop.VerbSkip && !m.cluster.IsZero(): // The linked cluster has no handler for the request.
 		a.claims.Declined = append(a.claims.Declined, m.cluster)
-		d.askAgain(a, "")
+		d.unrecorded.askAgain(a, "")
 	case response == nil:
-		d.refuse(a, "the handler gave no response")
+		d.unrecorded.refuse(a, "the handler gave no response")
 	default:
 		m.answered()
 		d.unrecorded.end(a, response)
@@ -67,31 +67,31 @@ func (s *unrecordedRequests) removeWaiting(a *unrecordedRequest) {
 }
 
 // refuse answers a request with a "given up" error response.
-func (d *dispatcher) refuse(a *unrecordedRequest, reason string) {
+func (s *unrecordedRequests) refuse(a *unrecordedRequest, reason string) {
 	q := a.member.queue
 	e := problemOf(&a.header, views.AnswerID(q.ID, q.Generation, a.record.Position), q.Config.Name, fmt.Sprintf("attempt %d: %s", a.attempts, reason))
-	d.unrecorded.end(a, event.AppendEvent(nil, &e))
+	s.end(a, event.AppendEvent(nil, &e))
 }
 
 // askAgain delivers a request to the next member, or puts it first in the waiting list. If reason is empty, the last
 // attempt does not count.
-func (d *dispatcher) askAgain(a *unrecordedRequest, reason string) {
+func (s *unrecordedRequests) askAgain(a *unrecordedRequest, reason string) {
 	if reason == "" {
 		a.attempts--
 	} else if a.attempts >= maxAsked {
-		d.refuse(a, reason)
+		s.refuse(a, reason)
 		return
 	}
 	a.member = nil
-	if m, _ := d.answerer(a); m != nil {
-		d.askMember(a, m)
+	if m, _ := s.answerer(a); m != nil {
+		s.askMember(a, m)
 		return
 	}
-	d.unrecorded.waiting[a.typ] = slices.Insert(d.unrecorded.waiting[a.typ], 0, a)
+	s.waiting[a.typ] = slices.Insert(s.waiting[a.typ], 0, a)
 }
 
 // askOthers passes the unrecorded requests of a leaving member to other members.
-func (d *dispatcher) askOthers(m *Member, graceful bool) {
+func (s *unrecordedRequests) askOthers(m *Member, graceful bool) {
 	if len(m.answers) == 0 && m.cluster.IsZero() {
 		return
 	}
@@ -99,27 +99,24 @@ func (d *dispatcher) askOthers(m *Member, graceful bool) {
 	if graceful {
 		reason = ""
 	}
-	now := d.node.Now()
+	now := s.node.Now()
 	for typ := range m.answers {
-		d.unrecorded.until[typ] = now + int64(returnTime)
+		s.until[typ] = now + int64(returnTime)
 	}
 	m.queue.expectedUntil = now + int64(returnTime)
 	m.answers, m.cluster = nil, event.Epoch{} // This keeps askAgain from choosing the same member.
-	for _, a := range d.unrecorded.open {
+	for _, a := range s.open {
 		if a.member == m {
-			d.askAgain(a, reason)
+			s.askAgain(a, reason)
 		}
 	}
 }
 
 // askMembers delivers the waiting in-memory requests to members that have capacity.
-func (d *dispatcher) askMembers() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	s := &d.unrecorded
+func (s *unrecordedRequests) askMembers() {
 	for _, line := range s.waiting {
 		for _, a := range slices.Clone(line) {
-			m, _ := d.answerer(a)
+			m, _ := s.answerer(a)
 			if m == nil && a.hasPassedLinks() {
 				continue
 			}
@@ -127,28 +124,27 @@ func (d *dispatcher) askMembers() {
 				break
 			}
 			s.removeWaiting(a)
-			d.askMember(a, m)
+			s.askMember(a, m)
 		}
 	}
 }
 
 // tickUnrecorded delivers in-memory requests again if their members have not answered in time. It fails the waiting
 // requests for which no member has reconnected in time.
-func (d *dispatcher) tickUnrecorded(now int64) {
-	s := &d.unrecorded
+func (s *unrecordedRequests) tickUnrecorded(now int64) {
 	for _, a := range s.open {
 		if a.member != nil && a.until <= now {
-			a.member.lose(d.heldOf(a))
-			d.askAgain(a, "it was not answered in time")
+			a.member.lose(s.heldOf(a))
+			s.askAgain(a, "it was not answered in time")
 		}
 	}
 	for typ, line := range s.waiting {
-		_, there := d.answerer(line[0])
+		_, there := s.answerer(line[0])
 		if s.expects(typ, now) || there && !slices.ContainsFunc(line, (*unrecordedRequest).hasPassedLinks) {
 			continue
 		}
 		for _, a := range slices.Clone(line) {
-			if _, there := d.answerer(a); !there {
+			if _, there := s.answerer(a); !there {
 				s.drop(a)
 				a.done <- Response{err: noAnswerer(typ)}
 			}

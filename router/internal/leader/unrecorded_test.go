@@ -28,7 +28,7 @@ func (s *stage) asks(typ string) (*unrecordedRequest, error) {
 	}
 	s.d.mu.Lock()
 	defer s.d.mu.Unlock()
-	return s.d.ask("ann", &o)
+	return s.d.unrecorded.ask("ann", &o)
 }
 
 func (s *stage) mustAsk(typ string) *unrecordedRequest {

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"fmt"
+	"log/slog"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router/internal/rows"
@@ -18,20 +19,27 @@ type warningCounts struct {
 	repeatedUntil int64 // when the alarm about repeated effects ends; see alarmRepeated
 }
 
+// The type alarms tells operators about subscriptions that need their attention. It delivers nothing and proposes nothing.
+type alarms struct {
+	node   Node
+	logger *slog.Logger
+	subs   *subscriptions
+}
+
 // countKeyless counts a newly matched event if it lacks the subscription's ordering key.
-func (d *dispatcher) countKeyless(q *queue, it *item) {
+func (a *alarms) countKeyless(q *queue, it *item) {
 	if it.key != 0 || q.Config.OrderingKey == "" || q.Linked {
 		return
 	}
 	q.warnings.keyless++
 	if q.warnings.keyless == 1 {
-		d.logger.Warn("an event lacks its subscription's ordering key, and is delivered in any order",
+		a.logger.Warn("an event lacks its subscription's ordering key, and is delivered in any order",
 			"subscription", q.Config.Name, "ordering_key", q.Config.OrderingKey, "position", uint64(it.position))
 	}
 }
 
 // countSkippedRequest counts a request that is skipped because it no longer accepts responses.
-func (d *dispatcher) countSkippedRequest(q *queue, it *item, r *views.Request) {
+func (a *alarms) countSkippedRequest(q *queue, it *item, r *views.Request) {
 	if q.Linked {
 		return
 	}
@@ -41,28 +49,28 @@ func (d *dispatcher) countSkippedRequest(q *queue, it *item, r *views.Request) {
 	}
 	q.warnings.answered++
 	if q.warnings.answered == 1 {
-		d.logger.Warn("a subscription skips requests that are already answered", "subscription", q.Config.Name, "position", uint64(it.position))
+		a.logger.Warn("a subscription skips requests that are already answered", "subscription", q.Config.Name, "position", uint64(it.position))
 	}
 }
 
 // warnOfAttemptID logs, once for each member, that a repeated request has a new effect id. Call it for deliveries whose
 // id depends on the position p. If the event is no request that may be repeated, c is nil.
-func (d *dispatcher) warnOfAttemptID(m *Member, p event.Position, c *rows.Call) {
+func (a *alarms) warnOfAttemptID(m *Member, p event.Position, c *rows.Call) {
 	if c == nil || p == c.First || m.warnedOfID {
 		return
 	}
 	m.warnedOfID = true
-	d.logger.Warn("a repeated request has a new effect id, so other systems may do its work twice",
+	a.logger.Warn("a repeated request has a new effect id, so other systems may do its work twice",
 		"subscription", m.queue.Config.Name, "member", m.name, "position", uint64(p), "first_attempt", uint64(c.First))
 }
 
 // warnOfRemovedHeaders logs a warning if an updated subscription still pushes, but has lost its custom headers.
-func (d *dispatcher) warnOfRemovedHeaders(was *event.Target, updated *views.Subscription) {
+func (a *alarms) warnOfRemovedHeaders(was *event.Target, updated *views.Subscription) {
 	is := updated.Config.Target
 	if was == nil || was.Headers == "" || is == nil || is.Push == "" || is.Headers != "" {
 		return
 	}
-	d.logger.Warn("an update has removed a push's custom headers",
+	a.logger.Warn("an update has removed a push's custom headers",
 		"subscription", updated.Config.Name, "headers", was.Headers, "principal", updated.Actor)
 }
 
@@ -73,7 +81,7 @@ func (r *Leader) warningCountsOf(generation uint64) warningCounts {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if q := d.byGeneration[generation]; q != nil {
+	if q := d.subs.byGeneration[generation]; q != nil {
 		return q.warnings
 	}
 	return warningCounts{}

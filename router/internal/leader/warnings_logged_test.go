@@ -11,7 +11,7 @@ import (
 // countLogged returns a function that counts how often the leader has logged a text.
 func (s *stage) countLogged(text string) func() int {
 	var logged strings.Builder
-	s.d.logger = slog.New(slog.NewTextHandler(&logged, nil))
+	s.d.alarms.logger = slog.New(slog.NewTextHandler(&logged, nil))
 	return func() int { return strings.Count(logged.String(), text) }
 }
 

@@ -116,7 +116,7 @@ func (f *findings) selects(s *views.Subscription, rec *log.Record, cache *filter
 // saveFindings proposes to save the changed statistics about `where` conditions, so that the next leader has them.
 func (d *dispatcher) saveFindings(now int64) {
 	saves := 0
-	for _, q := range d.queues {
+	for _, q := range d.subs.queues {
 		f := &q.findings
 		if q.Where == nil || now < q.saved.next || !q.saved.failed && !f.Differs(&q.saved.Findings) {
 			continue
@@ -145,7 +145,7 @@ func (r *Leader) findingsOf(v *core.View, s *views.Subscription) (findings, erro
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if q := d.byGeneration[s.Generation]; q != nil && f.haveSelectionOf(&q.findings) {
+	if q := d.subs.byGeneration[s.Generation]; q != nil && f.haveSelectionOf(&q.findings) {
 		f = q.findings
 	}
 	return f, err
