@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/router/internal/views"
@@ -85,7 +84,7 @@ func (r *Leader) watch(name string, to event.Position) (w *watch, held []event.P
 		return nil, nil, event.Errorf(event.CodeOverloaded, "%d callers wait for subscriptions, as many as may", maxWatches)
 	}
 	d.waiters.watches = append(d.waiters.watches, w)
-	wakeup.Send(d.inbox.wake) // Wake the dispatcher, because the events may have been handled since its last check.
+	d.inbox.signal() // Wake the dispatcher, because the events may have been handled since its last check.
 	return w, nil, nil
 }
 

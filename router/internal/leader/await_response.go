@@ -17,6 +17,7 @@ type waiting struct {
 	at map[event.Position][]chan struct{}
 }
 
+// wake wakes the callers whose requests have ended, according to the state machine's notifications.
 func (w *waiting) wake(notes []any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

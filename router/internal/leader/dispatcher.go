@@ -94,7 +94,7 @@ type dispatcher struct {
 
 func newDispatcher(node Node, logger *slog.Logger, counts *counts, changing *atomic.Bool) *dispatcher {
 	d := &dispatcher{
-		node: node, logger: logger, counts: counts, inbox: &inbox{wake: make(chan struct{}, 1), changing: changing},
+		node: node, logger: logger, counts: counts, inbox: newInbox(changing),
 		pushMemory: pushMemory{budget: defaultPushMemory, used: map[string]int64{}},
 	}
 	d.subs = &subscriptions{node: d.node, inbox: d.inbox, queues: map[string]*queue{}, byGeneration: map[uint64]*queue{}}
@@ -127,7 +127,7 @@ func (d *dispatcher) run(ctx context.Context) error {
 		}
 		if !busy {
 			d.wait(ctx, applied)
-		} else if d.inbox.changing.Load() {
+		} else if d.inbox.isChanging() {
 			runtime.Gosched() // Yield to the goroutine that applies Raft entries, because only it can clear the flag.
 		}
 	}
@@ -194,7 +194,7 @@ func (d *dispatcher) wait(ctx context.Context, applied <-chan struct{}) {
 	select {
 	case <-ctx.Done():
 	case <-applied:
-	case <-d.inbox.wake:
+	case <-d.inbox.signaled():
 	case <-timer.C:
 	}
 }

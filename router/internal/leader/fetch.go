@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/router/internal/token"
 )
 
@@ -111,7 +110,7 @@ func (m *Member) stopWaiting() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.fetches.closeFetch(m)
-	wakeup.Send(d.inbox.wake)
+	d.inbox.signal()
 }
 
 // fetched records that a Fetch call got a delivery. It takes the size of the call's response so far, in bytes.

@@ -13,7 +13,7 @@ import (
 // results of proposed operations. The queue is unbounded, so senders never wait.
 type inbox struct {
 	wake     chan struct{}
-	changing *atomic.Bool // points to Leader.changing
+	changing *atomic.Bool // see newInbox
 
 	mu    sync.Mutex
 	notes []any
@@ -52,6 +52,7 @@ func (b *inbox) put(index uint64, notes []any) {
 	wakeup.Send(b.wake)
 }
 
+// add queues the result of a proposed operation.
 func (b *inbox) add(o outcome) {
 	b.mu.Lock()
 	b.notes = append(b.notes, o)
@@ -97,10 +98,33 @@ func (b *inbox) behind() bool {
 	return b.changes > 0 || b.changing.Load()
 }
 
+// take removes and returns all messages.
 func (b *inbox) take() []any {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	notes := b.notes
 	b.notes = nil
 	return notes
+}
+
+// newInbox returns an empty inbox. The caller sets the flag (changing) just before readers can see a change to a
+// subscription. The inbox clears it when the notification has arrived.
+func newInbox(changing *atomic.Bool) *inbox {
+	return &inbox{wake: make(chan struct{}, 1), changing: changing}
+}
+
+// signal wakes the dispatcher.
+func (b *inbox) signal() { wakeup.Send(b.wake) }
+
+// signaled returns the channel on which the dispatcher waits.
+func (b *inbox) signaled() <-chan struct{} { return b.wake }
+
+// isChanging reports whether a change to a subscription is visible, and its notification has not arrived yet.
+func (b *inbox) isChanging() bool { return b.changing.Load() }
+
+// isEmpty reports whether there is no message to take.
+func (b *inbox) isEmpty() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.notes) == 0
 }

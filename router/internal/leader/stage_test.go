@@ -176,9 +176,7 @@ func (s *stage) run() {
 	for range idle {
 		busy := s.step()
 		s.commit()
-		s.d.inbox.mu.Lock()
-		heard := len(s.d.inbox.notes) > 0
-		s.d.inbox.mu.Unlock()
+		heard := !s.d.inbox.isEmpty()
 		if !busy && !heard && len(s.log) == 0 {
 			return
 		}

@@ -2,7 +2,6 @@ package leader
 
 import (
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/router/internal/views"
 )
 
@@ -30,7 +29,7 @@ func (s *subscriptions) enqueue(q *queue) {
 		q.queued = true
 		s.work = append(s.work, q)
 	}
-	wakeup.Send(s.inbox.wake)
+	s.inbox.signal()
 }
 
 // dropAhead drops the events that were read ahead, so that their positions are read again.
