@@ -3,10 +3,12 @@
 //
 // # Folders
 //
-// This folder has the public types, the table of operations (table.go), their permissions (rights.go), reads (view*.go,
-// retention*.go) and the leader's loop (lead*.go). The rest is in internal. No package imports one above it in this list,
-// so apply cannot reach the leader's memory:
+// This folder has only what other packages call. The work is done in internal. No package imports one above it in this
+// list, so apply cannot reach the leader's memory:
 //
+//	leader      hands events out to members, from the leader's memory
+//	machine     the table of operations, their permissions, and the answers to retention
+//	views       reads subscriptions, dead letters and requests, and matches events
 //	deliveries  applies the operations on subscriptions, pending events and dead letters
 //	requests    applies the operations on requests, calls and idempotency keys
 //	purge       finds and removes the responses and failure reasons of purged events
@@ -16,9 +18,6 @@
 //	rows        reads and writes rows
 //	note        the notifications from apply to the leader
 //	token       the token that identifies a delivery
-//
-// The leader's loop is no package of its own. The released types Router, Member, Join, Delivery, Info and a dozen others
-// belong to it, and each would need a copy or a wrapper. The code that reads a Subscription stays for the same reason.
 //
 // # The machine
 //
@@ -57,9 +56,9 @@
 // # Effect ids
 //
 // Effect ids are derived from a key that is stored for each generation. Their format, called the form, is stored for
-// each range of positions (internal/effectid/keys.go). The leader commits a form before using it, and never changes the form of an event
-// that a member may have received (internal/leader/effect_ids.go). Key and form together are called a recipe. A dead letter keeps its
-// recipe, and so its effect id, after a seek.
+// each range of positions (internal/effectid/keys.go). The leader commits a form before using it, and never changes the
+// form of an event that a member may have received (internal/leader/effect_ids.go). Key and form together are called a
+// recipe. A dead letter keeps its recipe, and so its effect id, after a seek.
 //
 // # Invariants
 //
@@ -76,7 +75,7 @@
 //     event that still exists. Dead letters and requests pin their own events until they are released
 //     (internal/deliveries/retention_release.go).
 //   - If there are too many dead letters whose events are gone, the oldest are deleted (internal/deliveries/dead_letter_limit.go).
-//   - A retention rule may delete events beyond a pin, up to the first event that the pin's owner needs (retention_needs.go).
+//   - A retention rule may delete events beyond a pin, up to the first event that the pin's owner needs (internal/machine/retention_needs.go).
 //     The commit that deletes a needed event announces the loss, and records it (internal/deliveries/losses.go).
 //   - A barrier belongs to a dead letter of its generation. Later events of its ordering key stay pending, and the
 //     leader does not deliver them. A redriven dead letter is delivered before them. An operator may also dismiss
@@ -86,21 +85,24 @@
 //     one timer, which deletes it.
 //   - The idempotency key of a request expires together with the request's outcome.
 //
-// Unrecorded requests have no rows. The leader keeps them in memory (internal/leader/unrecorded.go, internal/leader/unrecorded_settle.go).
+// Unrecorded requests have no rows. The leader keeps them in memory (internal/leader/unrecorded.go,
+// internal/leader/unrecorded_settle.go).
 // If the leader fails, the caller sends the request to the next leader.
 //
-// All attempts of a run's request share one response, and so do all attempts with one idempotency key (internal/requests/call.go).
+// All attempts of a run's request share one response, and so do all attempts with one idempotency key
+// (internal/requests/call.go).
 // Purging a request also purges its responses (internal/purge/responses.go).
 //
 // The subscriptions of links forward requests to other clusters. Claims and withdrawals ensure that such a request
-// takes effect in only one cluster (internal/requests/forward.go, internal/leader/forward.go, internal/leader/forward_local_first.go).
+// takes effect in only one cluster (internal/requests/forward.go, internal/leader/forward.go,
+// internal/leader/forward_local_first.go).
 //
 // Another state machine may take a delivery over, as a tunnel does. The event then counts as done. If the delivery is
 // handed back, the event is pending again and keeps its failed attempts. Its ordering key no longer applies
 // (internal/deliveries/hand_back.go).
 //
-// A fetch is a temporary member that receives one batch of deliveries (internal/leader/fetch.go). The events stay reserved after
-// that member has left. Any caller that has their delivery tokens can extend the reservation.
+// A fetch is a temporary member that receives one batch of deliveries (internal/leader/fetch.go). The events stay
+// reserved after that member has left. Any caller that has their delivery tokens can extend the reservation.
 //
 // # Crashes
 //

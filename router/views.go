@@ -51,12 +51,14 @@ func Maker(v *core.View, list []Subscription, cause event.Position, id string) (
 	return views.Maker(v, list, cause, id)
 }
 
-// DeadOf returns up to limit dead letters of the subscription with this ID, in ascending order, starting after the given position.
+// DeadOf returns up to limit dead letters of the subscription with this ID, in ascending order, starting after the
+// given position.
 func DeadOf(v *core.View, id uint64, after event.Position, limit int) (list []DeadLetter, more bool, err error) {
 	return views.DeadOf(v, id, after, limit)
 }
 
-// Redrivable returns the positions of the dead letters that a redrive can deliver, at most as many as one redrive takes.
+// Redrivable returns the positions of the dead letters that a redrive can deliver, at most as many as one redrive
+// takes.
 func Redrivable(v *core.View, name string, wanted []uint64, now int64) (positions []uint64, leftOut bool, _ error) {
 	return views.Redrivable(v, name, wanted, now)
 }
@@ -66,7 +68,8 @@ func RequestOf(v *core.View, position event.Position) (q Request, known bool, er
 	return views.RequestOf(v, position)
 }
 
-// SentBefore checks whether a principal has already used the idempotency key of a request, which is given as an encoded edri.v1.SendRequest.
+// SentBefore checks whether a principal has already used the idempotency key of a request, which is given as an encoded
+// edri.v1.SendRequest.
 func SentBefore(v *core.View, principal string, send []byte) (event.Position, error) {
 	return views.SentBefore(v, principal, send)
 }

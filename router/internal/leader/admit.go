@@ -101,9 +101,9 @@ func (d *dispatcher) admitSettle(s *routerop.Settle) *event.Error {
 //
 // If an earlier leader made the delivery, the attempt number in its token decides. If the token has no attempt number,
 // any recorded failure is taken to be this failure. A new leader counts interrupted deliveries anyway.
-func (d *dispatcher) counted(it *item, t token.Token) bool {
+func (d *dispatcher) counted(it *openEvent, t token.Token) bool {
 	switch it.state {
-	case stateReady, stateAside, stateUncovered, stateSuspect:
+	case stateReady, statePostponed, stateUncovered, stateSuspect:
 		return t.Term == d.tokens.term || t.IsCounted(it.attempts) || t.Attempt == 0 && it.attempts > 0
 	}
 	return true
@@ -131,7 +131,7 @@ func (d *dispatcher) admitRequest(body []byte) *event.Error {
 			return nil
 		}
 	}
-	if d.inbox.behind() {
+	if d.inbox.Behind() {
 		return errBehind()
 	}
 	return event.Errorf(event.CodeNoResponder, "no subscription receives a request of type %s", h.Type)

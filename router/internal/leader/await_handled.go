@@ -15,8 +15,8 @@ import (
 type Handled struct {
 	// Done is true if each matching event is done, is lost, is a dead letter, or is held back behind a dead letter.
 	Done bool
-	// Dead lists the dead letters, Held the events that are held back, and Lost the events of recorded losses. Each list
-	// has at most maxMissing positions, newest first.
+	// Dead lists the dead letters, Held the events that are held back, and Lost the events of recorded losses. Each
+	// list has at most maxMissing positions, newest first.
 	Dead, Held, Lost []event.Position
 }
 
@@ -77,14 +77,14 @@ func (r *Leader) watch(name string, to event.Position) (w *watch, held []event.P
 	}
 	w = &watch{name: name, to: to, over: make(chan struct{})}
 	// Trust q only if all subscription changes are loaded. Otherwise q may show the progress from before a seek.
-	if !d.inbox.behind() && w.handledBy(q, d.subs.live) {
+	if !d.inbox.Behind() && w.handledBy(q, d.subs.live) {
 		return nil, q.heldUpTo(to), nil
 	}
 	if len(d.waiters.watches) >= maxWatches {
 		return nil, nil, event.Errorf(event.CodeOverloaded, "%d callers wait for subscriptions, as many as may", maxWatches)
 	}
 	d.waiters.watches = append(d.waiters.watches, w)
-	d.inbox.signal() // Wake the dispatcher, because the events may have been handled since its last check.
+	d.inbox.Signal() // Wake the dispatcher, because the events may have been handled since its last check.
 	return w, nil, nil
 }
 
@@ -116,7 +116,7 @@ func (w *watch) handledBy(q *queue, live event.Position) bool {
 
 // isAwaited reports whether an unfinished event keeps callers waiting. A member that has a deleted event may still
 // handle it.
-func (q *queue) isAwaited(it *item) bool {
+func (q *queue) isAwaited(it *openEvent) bool {
 	return q.heldBy(it) == 0 && (!it.deleted || it.state == stateLeased)
 }
 

@@ -25,7 +25,7 @@ func TestAttemptsComeOneAtATimeWhileIDsAreCounted(t *testing.T) {
 	s.attempt(ids.Hash{1})
 	c.gets("1")
 	c.says(1, edriv1.Settle_NAK)
-	s.wait(asideTime + leaseTick)
+	s.wait(postponeTime + leaseTick)
 	c.gets("2")
 	if got := warnings(); got != 1 {
 		t.Errorf("got %d warnings of a new effect id, want 1", got)

@@ -273,7 +273,7 @@ func TestALinkAndASubscriptionByPrefixTakeTurns(t *testing.T) {
 	clerk.acks(observed)
 	link.gets("2")
 	link.declines(unseen)
-	s.wait(asideTime + 2*leaseTick)
+	s.wait(postponeTime + 2*leaseTick)
 	clerk.gets("3")
 
 	// A former leader may have admitted a claim that this one would refuse.

@@ -146,7 +146,7 @@ func TestAnEventAfterAChangeMeetsTheNewFilter(t *testing.T) {
 		s.run()
 		if !live { // after a change, a queue reads for itself
 			s.Must(update("s", of("c")))
-			if err := s.d.note(s.d.inbox.take()); err != nil {
+			if err := s.d.note(s.d.inbox.Take()); err != nil {
 				t.Fatal(err)
 			}
 		}

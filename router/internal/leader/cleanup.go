@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/note"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
@@ -30,7 +31,7 @@ type cleanup struct {
 	node   Node
 	logger *slog.Logger
 	counts *counts
-	inbox  *inbox
+	inbox  *inbox.Inbox
 	subs   *subscriptions
 
 	// garbage is true if seeks or deleted subscriptions may have left rows to delete. sweeping is true while an
@@ -61,7 +62,7 @@ func (c *cleanup) sweep() error {
 	}
 	c.sweeping = true
 	c.node.Enqueue(ops.Sweep, routerop.EncodeSweep(number, routerop.MaxSweep), func(err *event.Error) {
-		c.inbox.add(outcome{failed: err != nil, then: func() { c.sweeping = false }})
+		c.inbox.Add(inbox.Outcome{Failed: err != nil, Then: func() { c.sweeping = false }})
 	})
 	return nil
 }
@@ -90,7 +91,7 @@ func (c *cleanup) forgetDead() error {
 			c.forgetting++
 			// If the operation fails, a later check finds the dead letters again.
 			c.node.Enqueue(ops.Forget, routerop.EncodeForget(id, through), func(*event.Error) {
-				c.inbox.add(outcome{then: func() { c.forgetting-- }})
+				c.inbox.Add(inbox.Outcome{Then: func() { c.forgetting-- }})
 			})
 		}
 	}

@@ -5,13 +5,14 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/routerop"
 )
 
 // The type cursors commits how far each subscription has scanned the journal.
 type cursors struct {
 	node  Node
-	inbox *inbox
+	inbox *inbox.Inbox
 	subs  *subscriptions
 
 	// These subscriptions have cursors that are not committed yet. Each tick commits some of the cursors.
@@ -38,7 +39,7 @@ func (c *cursors) advance(q *queue) {
 	q.proposed = to
 	chain := q.chain
 	c.node.Enqueue(ops.Advance, body, func(err *event.Error) {
-		c.inbox.add(outcome{failed: err != nil, then: func() { c.advanceEnded(q, chain, to) }})
+		c.inbox.Add(inbox.Outcome{Failed: err != nil, Then: func() { c.advanceEnded(q, chain, to) }})
 	})
 }
 
@@ -97,7 +98,7 @@ func (c *cursors) rewind(q *queue) {
 			q.fresh = append(q.fresh, it)
 		}
 	}
-	slices.SortFunc(q.fresh, func(a, b *item) int {
+	slices.SortFunc(q.fresh, func(a, b *openEvent) int {
 		if a.position < b.position {
 			return -1
 		}
@@ -148,7 +149,7 @@ func (c *cursors) moveCursors(moves []routerop.Move) {
 		chains[i] = c.subs.byGeneration[m.Generation].chain
 	}
 	c.node.Enqueue(ops.Checkpoint, routerop.EncodeCheckpoint(moves), func(err *event.Error) {
-		c.inbox.add(outcome{failed: err != nil, then: func() {
+		c.inbox.Add(inbox.Outcome{Failed: err != nil, Then: func() {
 			for i, m := range moves {
 				if q := c.subs.byGeneration[m.Generation]; q != nil {
 					c.advanceEnded(q, chains[i], m.To)

@@ -65,7 +65,7 @@ func (q *queue) removeBarrier(p event.Position) {
 }
 
 // heldBy returns the position of the dead letter that blocks an unfinished event, or 0 if no dead letter blocks it.
-func (q *queue) heldBy(it *item) event.Position {
+func (q *queue) heldBy(it *openEvent) event.Position {
 	if !it.blocked || len(q.barriers) == 0 {
 		return 0
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/note"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
@@ -17,12 +18,12 @@ import (
 // answerType is the event type of the error response that a caller gets if a subscription stops retrying its request.
 const answerType = "edri.request.given_up"
 
-// The type answering tracks the requests that became dead letters while their callers still wait. The leader sends an
-// error response only when no other subscription can answer. Otherwise the caller would see a failure while another
+// The type deadRequests tracks the requests that became dead letters while their callers still wait. The leader sends
+// an error response only when no other subscription can answer. Otherwise the caller would see a failure while another
 // subscription does the work.
-type answering struct {
+type deadRequests struct {
 	node  Node
-	inbox *inbox
+	inbox *inbox.Inbox
 	subs  *subscriptions
 	links *forwarding
 
@@ -32,7 +33,7 @@ type answering struct {
 }
 
 // lookAt starts to track a failed request. The dispatcher will soon check whether its caller must get an error.
-func (a *answering) lookAt(p event.Position) {
+func (a *deadRequests) lookAt(p event.Position) {
 	if a.open == nil {
 		a.open = map[event.Position]bool{}
 	}
@@ -41,7 +42,7 @@ func (a *answering) lookAt(p event.Position) {
 }
 
 // settled schedules another check of a tracked request, after some subscription has finished with it.
-func (a *answering) settled(p event.Position) {
+func (a *deadRequests) settled(p event.Position) {
 	if a.open[p] {
 		a.look = append(a.look, p)
 	}
@@ -49,7 +50,7 @@ func (a *answering) settled(p event.Position) {
 
 // lookAtAll schedules a check of all tracked requests, because a subscription may have been deleted, moved or
 // changed.
-func (a *answering) lookAtAll() {
+func (a *deadRequests) lookAtAll() {
 	a.look = a.look[:0]
 	for p := range a.open {
 		a.look = append(a.look, p)
@@ -57,7 +58,7 @@ func (a *answering) lookAtAll() {
 }
 
 // loadUnanswered loads the requests that became dead letters under an earlier leader, and still need an error response.
-func (a *answering) loadUnanswered(v *core.View) error {
+func (a *deadRequests) loadUnanswered(v *core.View) error {
 	it := v.Scan(rows.Table, []byte{rows.KindUnanswered}, []byte{rows.KindUnanswered + 1}, false)
 	defer it.Close()
 	for it.Next() {
@@ -69,7 +70,7 @@ func (a *answering) loadUnanswered(v *core.View) error {
 
 // answerSome checks a batch of the requests that became dead letters, and proposes the error responses that are due. It
 // reports whether more requests wait for a check.
-func (a *answering) answerSome() (more bool, err error) {
+func (a *deadRequests) answerSome() (more bool, err error) {
 	if len(a.look) == 0 {
 		return false, nil
 	}
@@ -87,7 +88,7 @@ func (a *answering) answerSome() (more bool, err error) {
 
 // answer proposes the error response to a request that became a dead letter. It does nothing while another subscription
 // may still answer the request.
-func (a *answering) answer(v *core.View, p event.Position) error {
+func (a *deadRequests) answer(v *core.View, p event.Position) error {
 	row, err := v.Get(rows.Table, rows.UnansweredKey(p))
 	if err != nil {
 		return err
@@ -142,10 +143,10 @@ func (a *answering) answer(v *core.View, p event.Position) error {
 }
 
 // proposeAnswer proposes an operation that ends a request, and then looks at the request again.
-func (a *answering) proposeAnswer(p event.Position, op uint32, body []byte) {
+func (a *deadRequests) proposeAnswer(p event.Position, op uint32, body []byte) {
 	again := func() { a.lookAt(p) }
 	a.node.Enqueue(op, body, func(err *event.Error) {
-		a.inbox.add(outcome{failed: err != nil, then: again})
+		a.inbox.Add(inbox.Outcome{Failed: err != nil, Then: again})
 	})
 }
 
@@ -165,7 +166,7 @@ func (d *dispatcher) supersede(n note.Superseded) {
 }
 
 // givenUpEvent builds the error response to a request that a subscription has stopped retrying.
-func (a *answering) givenUpEvent(v *core.View, id uint64, p event.Position, h *event.Header) (event.Event, error) {
+func (a *deadRequests) givenUpEvent(v *core.View, id uint64, p event.Position, h *event.Header) (event.Event, error) {
 	row, err := v.Get(rows.Table, rows.EventKey(rows.KindDead, id, p))
 	if err != nil {
 		return event.Event{}, err

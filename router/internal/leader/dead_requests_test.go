@@ -162,8 +162,8 @@ func TestGivenUpRequestExpires(t *testing.T) {
 	c.says(p, edriv1.Settle_PARK)
 	s.wait(2 * time.Second)
 	s.answered(p, "expired[]")
-	if n := s.rows(rows.KindUnanswered); n != 0 || len(s.d.answering.open) != 0 {
-		t.Errorf("%d rows and %d in memory are left", n, len(s.d.answering.open))
+	if n := s.rows(rows.KindUnanswered); n != 0 || len(s.d.deadRequests.open) != 0 {
+		t.Errorf("%d rows and %d in memory are left", n, len(s.d.deadRequests.open))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/token"
 	"github.com/edri-io/edri/router/internal/views"
@@ -17,7 +18,7 @@ import (
 
 // take adds a newly matched event to the queue, and delivers it at once if possible.
 func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Header) error {
-	it := &item{position: rec.Position, key: q.order.Hash(rec, h)}
+	it := &openEvent{position: rec.Position, key: q.order.Hash(rec, h)}
 	d.alarms.countKeyless(q, it)
 	q.add(it)
 	q.fresh = append(q.fresh, it)
@@ -42,7 +43,7 @@ func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Head
 }
 
 // handOut delivers an event to the next member that has capacity. The caller ensures that there is such a member.
-func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, h *event.Header) error {
+func (d *dispatcher) handOut(v *core.View, q *queue, it *openEvent, rec *log.Record, h *event.Header) error {
 	var request views.Request
 	if string(h.Kind) == event.KindRequest {
 		var known bool
@@ -70,7 +71,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 			return nil
 		}
 		if !q.Linked && (d.links.waitsForLinks(rec, h, &request) || q.waitsForEarlierAttempt(v, request.Attempts)) {
-			d.links.setAside(q, it, asideTime)
+			d.links.postpone(q, it, postponeTime)
 			return nil
 		}
 	}
@@ -116,7 +117,7 @@ func (q *queue) nextMember() *Member {
 }
 
 // hold creates or replaces the lease of an event, which reserves the event for one member for a limited time.
-func (d *dispatcher) hold(q *queue, it *item, l lease) {
+func (d *dispatcher) hold(q *queue, it *openEvent, l lease) {
 	if it.state == stateLeased {
 		l.looked = it.lease.looked
 	}
@@ -126,7 +127,7 @@ func (d *dispatcher) hold(q *queue, it *item, l lease) {
 }
 
 // skip proposes to mark an event as finished, because it no longer needs to be delivered.
-func (d *dispatcher) skip(q *queue, it *item) {
+func (d *dispatcher) skip(q *queue, it *openEvent) {
 	q.put(it, stateFailing)
 	if it.position > q.proposed {
 		d.cursors.advance(q)
@@ -134,7 +135,7 @@ func (d *dispatcher) skip(q *queue, it *item) {
 	body := encodeSettle(q.Config.Name, token.Token{Generation: q.Generation, Position: it.position, Term: d.tokens.term}, routerop.VerbSkip)
 	d.node.Enqueue(ops.Settle, body, func(err *event.Error) {
 		if err != nil && err.Code != event.CodeAlreadyAcked {
-			d.inbox.add(outcome{failed: true, then: func() {
+			d.inbox.Add(inbox.Outcome{Failed: true, Then: func() {
 				if q.open[it.position] == it && it.state == stateFailing {
 					d.subs.ready(q, it)
 				}
@@ -200,7 +201,7 @@ func (d *dispatcher) fail(q *queue, batch []event.Position, how int, reason stri
 		d.cursors.advance(q)
 	}
 	d.node.Enqueue(ops.Fail, routerop.EncodeFail(q.Generation, batch, reason, how), func(err *event.Error) {
-		d.inbox.add(outcome{failed: err != nil, then: func() {
+		d.inbox.Add(inbox.Outcome{Failed: err != nil, Then: func() {
 			again := func() { d.failAgain(q, batch, how, reason) }
 			if err != nil {
 				again()

@@ -24,8 +24,8 @@ type Info struct {
 	LastFailure views.Attempt
 	LastFailed  event.Position
 
-	findings findings
-	warnings warningCounts
+	whereStats whereStats
+	warnings   warningCounts
 }
 
 // Live is the part of a subscription's status that exists only in the leader's memory.
@@ -75,7 +75,7 @@ func (r *Leader) describe(v *core.View, s views.Subscription) (Info, error) {
 	info := Info{Subscription: s, Live: r.live(s.Config.Name), warnings: r.warningCountsOf(s.Generation)}
 	err := info.addPending(v)
 	if err == nil {
-		info.findings, err = r.findingsOf(v, &s)
+		info.whereStats, err = r.whereStatsOf(v, &s)
 	}
 	if err == nil {
 		err = info.addLastDead(v)

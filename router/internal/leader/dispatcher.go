@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 )
 
 const (
@@ -57,7 +58,7 @@ type dispatcher struct {
 	node   Node
 	logger *slog.Logger
 	counts *counts
-	inbox  *inbox
+	inbox  *inbox.Inbox
 
 	loaded atomic.Bool
 	// start is the journal's last position when this node became leader. An earlier leader may have delivered the
@@ -68,20 +69,20 @@ type dispatcher struct {
 	closed bool
 
 	// These are the parts. Each uses only parts that stand above it.
-	subs       *subscriptions
-	cursors    *cursors
-	cleanup    *cleanup
-	pins       *pinReleaser
-	filters    *filterChanges
-	alarms     *alarms
-	links      *forwarding
-	answering  *answering
-	tokens     *tokens
-	ids        *effectIDs
-	unrecorded *unrecordedRequests
-	waiters    *waiters
-	fetches    *fetches
-	pushMemory pushMemory
+	subs         *subscriptions
+	cursors      *cursors
+	cleanup      *cleanup
+	pins         *pinReleaser
+	filters      *filterChanges
+	alarms       *alarms
+	links        *forwarding
+	deadRequests *deadRequests
+	tokens       *tokens
+	ids          *effectIDs
+	unrecorded   *unrecordedRequests
+	waiters      *waiters
+	fetches      *fetches
+	pushMemory   pushMemory
 
 	// unrecordedFirst is true if the current pass of the dispatcher's loop serves in-memory (unrecorded) requests
 	// before journal events. Only the dispatcher's goroutine uses it.
@@ -94,7 +95,7 @@ type dispatcher struct {
 
 func newDispatcher(node Node, logger *slog.Logger, counts *counts, changing *atomic.Bool) *dispatcher {
 	d := &dispatcher{
-		node: node, logger: logger, counts: counts, inbox: newInbox(changing),
+		node: node, logger: logger, counts: counts, inbox: inbox.New(changing),
 		pushMemory: pushMemory{budget: defaultPushMemory, used: map[string]int64{}},
 	}
 	d.subs = &subscriptions{node: d.node, inbox: d.inbox, queues: map[string]*queue{}, byGeneration: map[uint64]*queue{}}
@@ -103,8 +104,8 @@ func newDispatcher(node Node, logger *slog.Logger, counts *counts, changing *ato
 	d.pins = &pinReleaser{node: d.node, inbox: d.inbox, subs: d.subs}
 	d.filters = &filterChanges{node: d.node, logger: d.logger, inbox: d.inbox, subs: d.subs, cursors: d.cursors, changes: map[*queue][]*filterChange{}}
 	d.alarms = &alarms{node: d.node, logger: d.logger, subs: d.subs}
-	d.links = &forwarding{node: d.node, inbox: d.inbox, subs: d.subs, aside: map[event.Position]aside{}}
-	d.answering = &answering{node: d.node, inbox: d.inbox, subs: d.subs, links: d.links}
+	d.links = &forwarding{node: d.node, inbox: d.inbox, subs: d.subs, postponed: map[event.Position]postponed{}}
+	d.deadRequests = &deadRequests{node: d.node, inbox: d.inbox, subs: d.subs, links: d.links}
 	d.tokens = &tokens{}
 	d.ids = &effectIDs{node: d.node, inbox: d.inbox, subs: d.subs, alarms: d.alarms}
 	d.unrecorded = &unrecordedRequests{node: d.node, inbox: d.inbox, subs: d.subs, links: d.links, tokens: d.tokens, ids: d.ids}
@@ -121,13 +122,13 @@ func (d *dispatcher) run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		// Get the channel before calling d.step, so that a Raft entry that is applied meanwhile still wakes this loop.
 		applied := d.node.Applied()
-		busy, err := d.step(d.inbox.take())
+		busy, err := d.step(d.inbox.Take())
 		if err != nil {
 			return err
 		}
 		if !busy {
 			d.wait(ctx, applied)
-		} else if d.inbox.isChanging() {
+		} else if d.inbox.IsChanging() {
 			runtime.Gosched() // Yield to the goroutine that applies Raft entries, because only it can clear the flag.
 		}
 	}
@@ -173,7 +174,7 @@ func (d *dispatcher) answerCallers() (more bool, err error) {
 	d.unrecorded.askMembers()
 	d.waiters.wakeWatches()
 	closing := d.fetches.answerFetches()
-	more, err = d.answering.answerSome()
+	more, err = d.deadRequests.answerSome()
 	return closing || more, err
 }
 
@@ -194,7 +195,7 @@ func (d *dispatcher) wait(ctx context.Context, applied <-chan struct{}) {
 	select {
 	case <-ctx.Done():
 	case <-applied:
-	case <-d.inbox.signaled():
+	case <-d.inbox.Signaled():
 	case <-timer.C:
 	}
 }
@@ -215,9 +216,9 @@ func (d *dispatcher) tick() error {
 			d.tickQueue(q, now)
 		}
 		d.unrecorded.tickUnrecorded(now)
-		d.links.tickAside(now)
+		d.links.tickPostponed(now)
 		d.filters.tickChanges(now)
-		d.saveFindings(now)
+		d.saveWhereStats(now)
 		d.cursors.checkpoint()
 		if err := d.cleanup.sweep(); err != nil {
 			return err
@@ -225,7 +226,7 @@ func (d *dispatcher) tick() error {
 	}
 	if now >= d.nextCheckpoint {
 		d.nextCheckpoint = now + int64(checkpointTick)
-		d.answering.lookAtAll()
+		d.deadRequests.lookAtAll()
 		d.alarms.clearRepeated(now)
 		d.filters.checkFilterChanges(now)
 		d.cursors.unwritten = slices.AppendSeq(d.cursors.unwritten[:0], maps.Values(d.subs.queues))

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/router/internal/effectid"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
 )
@@ -23,7 +24,7 @@ type queueIDs struct {
 // The type effectIDs commits the format of effect ids, and gives each delivery its id.
 type effectIDs struct {
 	node   Node
-	inbox  *inbox
+	inbox  *inbox.Inbox
 	subs   *subscriptions
 	alarms *alarms
 
@@ -59,7 +60,7 @@ func (e *effectIDs) chooseForm(q *queue) {
 // proposeForm proposes a new effect id format, and retries until the operation is known to be applied.
 func (e *effectIDs) proposeForm(q *queue, next rows.Span) {
 	e.node.Enqueue(ops.SetIDForm, routerop.SetForm{Generation: q.Generation, Span: next}.Encode(), func(err *event.Error) {
-		e.inbox.add(outcome{failed: err != nil, then: func() {
+		e.inbox.Add(inbox.Outcome{Failed: err != nil, Then: func() {
 			switch {
 			case e.subs.byGeneration[q.Generation] != q:
 			case err != nil:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/token"
 )
 
@@ -51,7 +52,7 @@ type fetch struct {
 // fetches tracks the running Fetch calls of all subscriptions. A call that only waits costs the dispatcher no work.
 type fetches struct {
 	node  Node
-	inbox *inbox
+	inbox *inbox.Inbox
 	subs  *subscriptions
 
 	open    int
@@ -110,7 +111,7 @@ func (m *Member) stopWaiting() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.fetches.closeFetch(m)
-	d.inbox.signal()
+	d.inbox.Signal()
 }
 
 // fetched records that a Fetch call got a delivery. It takes the size of the call's response so far, in bytes.
@@ -139,7 +140,7 @@ func (fs *fetches) answerFetches() (more bool) {
 	fs.closing = slices.DeleteFunc(fs.closing, func(m *Member) bool {
 		switch f := m.fetch; {
 		case m.credits == 0:
-		case fs.inbox.behind():
+		case fs.inbox.Behind():
 			// Keep the fetch open. It may have got nothing only because a subscription change is not loaded yet.
 			more = true
 			return false

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/router/internal/subconfig"
@@ -52,7 +53,7 @@ type filterChange struct {
 type filterChanges struct {
 	node    Node
 	logger  *slog.Logger
-	inbox   *inbox
+	inbox   *inbox.Inbox
 	subs    *subscriptions
 	cursors *cursors
 
@@ -167,7 +168,7 @@ func (f *filterChanges) writeTally(q *queue, c *filterChange, closes bool) {
 // proposeTally proposes to save a count of skipped events, and retries until the operation is known to be applied.
 func (f *filterChanges) proposeTally(c *filterChange, body []byte) {
 	f.node.Enqueue(ops.TallySkipped, body, func(err *event.Error) {
-		f.inbox.add(outcome{failed: err != nil, then: func() {
+		f.inbox.Add(inbox.Outcome{Failed: err != nil, Then: func() {
 			if err != nil {
 				f.proposeTally(c, body)
 			} else {

@@ -56,7 +56,7 @@ func programOf(j *Join) uint64 {
 // The program that changed the filter can join before the change is loaded. This time shows that the program joined
 // after the change, and so does not expect the old filter.
 func (f *filterChanges) unseenChange(q *queue) (int64, error) {
-	if !f.inbox.behind() {
+	if !f.inbox.Behind() {
 		return 0, nil
 	}
 	v := f.node.View()

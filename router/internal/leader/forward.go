@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/router/internal/token"
@@ -21,12 +22,12 @@ import (
 // clusters that the request has already visited, and on the clusters that have reserved or declined it. While no member
 // is eligible, the leader postpones the request, so that later requests can proceed. This does not count as an attempt.
 
-// asideTime is how long the leader postpones a request that no member may take. The wait ends early if the request's
+// postponeTime is how long the leader postpones a request that no member may take. The wait ends early if the request's
 // state changes.
-const asideTime = time.Second
+const postponeTime = time.Second
 
-// aside lists the subscriptions that have postponed a request.
-type aside struct {
+// postponed lists the subscriptions that have postponed a request.
+type postponed struct {
 	queues []*queue
 	until  int64 // the cluster time at which the request is tried again
 }
@@ -68,7 +69,7 @@ func (q *queue) nextCarrier(rec *log.Record, c *rows.Claims, now int64) (m *Memb
 		there = true
 		switch {
 		case m.credits <= 0:
-		case q.silence.avoids(m.cluster, now):
+		case q.unresponsive.avoids(m.cluster, now):
 			avoided = m
 		default:
 			if c.Holder.IsZero() {
@@ -95,10 +96,10 @@ func (q *queue) handles(typ []byte) bool {
 // The type forwarding decides whether a request stays in this cluster, goes over a link, or waits.
 type forwarding struct {
 	node  Node
-	inbox *inbox
+	inbox *inbox.Inbox
 	subs  *subscriptions
 
-	aside map[event.Position]aside // the postponed requests
+	postponed map[event.Position]postponed // the postponed requests
 }
 
 // staysLocal reports whether this cluster has a handler for a request that no other cluster has claimed.
@@ -131,22 +132,22 @@ func hadLocalHandler(v *core.View, rec *log.Record, h *event.Header, r *views.Re
 
 // carrier chooses the member of a link's subscription that forwards a request. If there is none, it skips or postpones
 // the request, and returns nil.
-func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, h *event.Header, r *views.Request) *Member {
+func (d *dispatcher) carrier(v *core.View, q *queue, it *openEvent, rec *log.Record, h *event.Header, r *views.Request) *Member {
 	if r.Deadline == 0 || d.links.staysLocal(rec, h, &r.Claims) { // without a deadline, nobody waits for a response
 		d.skip(q, it)
 		return nil
 	}
 	if d.links.waitsForLocal(v, rec, h, r) {
-		d.links.setAside(q, it, asideTime)
+		d.links.postpone(q, it, postponeTime)
 		return nil
 	}
 	m, there := q.nextCarrier(rec, &r.Claims, d.node.Now())
 	switch {
 	case m != nil:
 	case there:
-		d.links.setAside(q, it, 0)
+		d.links.postpone(q, it, 0)
 	default:
-		d.links.setAside(q, it, asideTime)
+		d.links.postpone(q, it, postponeTime)
 		if r.Claims.Holder.IsZero() && !d.links.mayBeAnswered(rec, h, &r.Claims) {
 			d.links.answerNoResponder(rec.Position, h)
 		}
@@ -167,7 +168,7 @@ func (f *forwarding) mayBeAnswered(rec *log.Record, h *event.Header, c *rows.Cla
 			return true
 		}
 	}
-	return f.inbox.behind()
+	return f.inbox.Behind()
 }
 
 // answerNoResponder proposes the response to a request that no cluster has a handler for. If the proposal is lost,
@@ -179,36 +180,36 @@ func (f *forwarding) answerNoResponder(p event.Position, h *event.Header) {
 	f.node.Enqueue(ops.Answer, routerop.EncodeAnswer(p, 0, event.AppendEvent(nil, &e)), func(*event.Error) {})
 }
 
-// setAside postpones the delivery of a request for at most the given time.
-func (f *forwarding) setAside(q *queue, it *item, wait time.Duration) {
-	q.put(it, stateAside)
+// postpone postpones the delivery of a request for at most the given time.
+func (f *forwarding) postpone(q *queue, it *openEvent, wait time.Duration) {
+	q.put(it, statePostponed)
 	if q.isolated == it.position {
 		q.isolated = 0
 	}
 	until := f.node.Now() + int64(wait)
-	a, ok := f.aside[it.position]
+	a, ok := f.postponed[it.position]
 	if ok {
 		until = min(until, a.until)
 	}
-	f.aside[it.position] = aside{append(a.queues, q), until}
+	f.postponed[it.position] = postponed{append(a.queues, q), until}
 }
 
 // retryPostponed makes a request ready for delivery again in all subscriptions that have postponed it.
 func (f *forwarding) retryPostponed(p event.Position) {
-	if len(f.aside) == 0 {
+	if len(f.postponed) == 0 {
 		return
 	}
-	for _, q := range f.aside[p].queues {
-		if it := q.open[p]; it != nil && it.state == stateAside {
+	for _, q := range f.postponed[p].queues {
+		if it := q.open[p]; it != nil && it.state == statePostponed {
 			f.subs.ready(q, it)
 		}
 	}
-	delete(f.aside, p)
+	delete(f.postponed, p)
 }
 
-// tickAside makes postponed requests ready again when their delay has passed.
-func (f *forwarding) tickAside(now int64) {
-	for p, a := range f.aside {
+// tickPostponed makes postponed requests ready again when their delay has passed.
+func (f *forwarding) tickPostponed(now int64) {
+	for p, a := range f.postponed {
 		if a.until <= now {
 			f.retryPostponed(p)
 		}
@@ -238,7 +239,7 @@ func (f *forwarding) admitClaim(body []byte) *event.Error {
 	}
 	q := f.subs.queues[string(o.Name)]
 	switch {
-	case f.inbox.behind():
+	case f.inbox.Behind():
 		return errBehind()
 	case q == nil:
 		return views.NoSubscription(string(o.Name))

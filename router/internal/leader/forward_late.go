@@ -27,15 +27,15 @@ func (q *queue) awaitsLate(r *views.Request) bool {
 		// There is no need to wait: the run retries the request, and that retry gets the response.
 		return false
 	}
-	return q.in[stateAside] < q.Config.MaxPending/2 // Leave half of max_pending for new requests.
+	return q.in[statePostponed] < q.Config.MaxPending/2 // Leave half of max_pending for new requests.
 }
 
 // delayLateCheck postpones an expired request until the next check for a late response, and returns true. It returns
 // false if the request has just finished such a delay.
-func (f *forwarding) delayLateCheck(q *queue, it *item, r *views.Request) bool {
+func (f *forwarding) delayLateCheck(q *queue, it *openEvent, r *views.Request) bool {
 	it.lateCheckDelayed = !it.lateCheckDelayed
 	if it.lateCheckDelayed {
-		f.setAside(q, it, min(max(time.Duration(f.node.Now()-r.Deadline)/4, minLateCheck), maxLateCheck))
+		f.postpone(q, it, min(max(time.Duration(f.node.Now()-r.Deadline)/4, minLateCheck), maxLateCheck))
 	}
 	return it.lateCheckDelayed
 }

@@ -41,7 +41,7 @@ func (f *forwarding) waitsForLocal(v *core.View, rec *log.Record, h *event.Heade
 		if it.isBegun() && (patient || it.state == stateLeased) || q.hasEarlierAttempt(v, r.Attempts) {
 			return true
 		}
-		owes := it != nil && it.state != stateAside || it == nil && rec.Position > q.position(f.subs.live)
+		owes := it != nil && it.state != statePostponed || it == nil && rec.Position > q.position(f.subs.live)
 		if owes && young && !q.Paused && len(q.members) > 0 {
 			return true
 		}
@@ -71,8 +71,8 @@ func (q *queue) waitsForEarlierAttempt(v *core.View, c *rows.Call) bool {
 }
 
 // isBegun reports whether a member is handling the event, or an attempt has already failed. The receiver may be nil.
-func (it *item) isBegun() bool {
-	return it != nil && it.state != stateAside && (it.state == stateLeased || it.state == stateFailing || it.attempts > 0)
+func (it *openEvent) isBegun() bool {
+	return it != nil && it.state != statePostponed && (it.state == stateLeased || it.state == stateFailing || it.attempts > 0)
 }
 
 // waitsForLinks reports whether another cluster has claimed a request, or a link is about to claim it.

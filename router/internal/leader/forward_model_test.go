@@ -216,7 +216,7 @@ func (w *switchModel) finish() {
 			t.proceed()
 		}
 		if w.s.run(); len(ready) == 0 || round%10 == 9 {
-			w.s.pass(asideTime / 2)
+			w.s.pass(postponeTime / 2)
 		}
 	}
 	for _, site := range w.sites {

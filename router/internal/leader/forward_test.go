@@ -170,7 +170,7 @@ func TestAClaimedRequestWaitsForItsClusterWhileOthersGoOn(t *testing.T) {
 	s.expectResponse(p, "open")
 
 	a = s.carrierTo(shared, siteA, 1)
-	s.wait(asideTime + leaseTick)
+	s.wait(postponeTime + leaseTick)
 	a.gets("1#3") // one attempt for the broken connection, one for the leader; waiting costs none
 	s.wait(time.Minute)
 	s.expectResponse(p, "expired")
@@ -274,7 +274,7 @@ func TestARequestStaysWithAHandlerThatNamesItsType(t *testing.T) {
 	a.claims(delivered, "exists")
 	a.claims(begun, "")
 	a.declines(delivered)
-	s.wait(asideTime + leaseTick)
+	s.wait(postponeTime + leaseTick)
 	p := s.ask("q", time.Minute)
 	a.gets("")
 	c.gets("2 3")

@@ -13,29 +13,29 @@ const (
 	avoidFor   = int64(time.Minute)     // how long the cluster is then avoided, before one request tests it
 )
 
-// silence holds, for each linked cluster that owes an answer, the cluster time from which the leader avoids it.
-type silence map[event.Epoch]int64
+// unresponsive holds, for each linked cluster that owes an answer, the cluster time from which the leader avoids it.
+type unresponsive map[event.Epoch]int64
 
-func (s silence) avoids(cluster event.Epoch, now int64) bool {
+func (s unresponsive) avoids(cluster event.Epoch, now int64) bool {
 	from, owes := s[cluster]
 	return owes && from <= now && now < from+avoidFor
 }
 
 // asked records that a request was given to a linked cluster.
 func (q *queue) asked(cluster event.Epoch, now int64) {
-	if q.silence == nil {
-		q.silence = silence{}
+	if q.unresponsive == nil {
+		q.unresponsive = unresponsive{}
 	}
-	if from, owes := q.silence[cluster]; !owes {
-		q.silence[cluster] = now + avoidAfter
+	if from, owes := q.unresponsive[cluster]; !owes {
+		q.unresponsive[cluster] = now + avoidAfter
 	} else if now >= from+avoidFor {
-		q.silence[cluster] = now
+		q.unresponsive[cluster] = now
 	}
 }
 
 // answered records that a member has answered a request.
 func (m *Member) answered() {
 	if m.queue != nil {
-		delete(m.queue.silence, m.cluster)
+		delete(m.queue.unresponsive, m.cluster)
 	}
 }

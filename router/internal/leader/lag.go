@@ -101,7 +101,7 @@ func (d *dispatcher) mostUrgent(limit int, hides func(string) bool, last event.P
 // holding mu.
 func (q *queue) lag(last event.Position) Lag {
 	l := Lag{
-		Name: q.Config.Name, Members: q.memberCount(), Paused: q.Paused, Stuck: q.pace.since != 0, Blocked: q.full(),
+		Name: q.Config.Name, Members: q.memberCount(), Paused: q.Paused, Stuck: q.progress.since != 0, Blocked: q.full(),
 		Oldest: q.oldestOpen(), Attempts: q.attempts,
 	}
 	if l.Oldest != 0 {

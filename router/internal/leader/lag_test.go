@@ -89,7 +89,7 @@ func TestOfManySubscriptionsTheMostUrgentAreChosen(t *testing.T) {
 	t.Parallel()
 	d := crowd(1000)
 	for i, name := range []string{"900", "800", "700", "600"} {
-		d.subs.queues[name].add(&item{position: event.Position(i + 1)})
+		d.subs.queues[name].add(&openEvent{position: event.Position(i + 1)})
 	}
 	d.subs.queues["900"].Paused = true
 	var got []string

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/forward"
+	"github.com/edri-io/edri/router/internal/leader/responses"
 	"github.com/edri-io/edri/router/internal/note"
 	"github.com/edri-io/edri/router/internal/routerop"
 )
@@ -18,7 +19,7 @@ type Leader struct {
 	checkSend func(routerop.Send) error
 	logger    *slog.Logger
 	leading   atomic.Pointer[dispatcher] // nil while this node does not lead
-	waiting   waiting
+	waiting   responses.Waiters
 	change    atomic.Pointer[forward.Change] // signals the next change of a subscription; nil if nobody waits
 	counts    counts
 	targets   chan struct{} // signals changes to subscriptions with a target; see TargetsChanged
@@ -64,7 +65,7 @@ func (r *Leader) WithHooks(s core.StateMachine) core.StateMachine {
 	s.Replaced = func(*core.View) error {
 		r.tellTargets()
 		r.endChange(0)
-		r.waiting.wakeAll()
+		r.waiting.WakeAll()
 		return nil
 	}
 	return s
@@ -77,14 +78,14 @@ func (r *Leader) foresee(n any) {
 }
 
 func (r *Leader) observe(index uint64, notes []any) {
-	r.waiting.wake(notes)
+	r.waiting.Wake(notes)
 	r.tellChange(notes)
 	r.counts.observe(notes)
 	if slices.ContainsFunc(notes, func(n any) bool { _, ok := n.(note.Target); return ok }) {
 		r.tellTargets()
 	}
 	if d := r.leading.Load(); d != nil {
-		d.inbox.put(index, notes)
+		d.inbox.Put(index, notes)
 	} else {
 		r.changing.Store(false)
 	}

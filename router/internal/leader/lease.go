@@ -65,7 +65,7 @@ func (d *dispatcher) orphan(q *queue, m *Member) {
 }
 
 // holdBriefly keeps an event from being delivered again while a member's result for it is being committed.
-func (d *dispatcher) holdBriefly(q *queue, it *item, t token.Token) {
+func (d *dispatcher) holdBriefly(q *queue, it *openEvent, t token.Token) {
 	d.hold(q, it, lease{term: t.Term, number: t.Lease, attempt: t.Attempt, until: d.node.Now() + int64(adoptionTime)})
 }
 
@@ -129,7 +129,7 @@ func (q *queue) claim(p event.Position, l lease) {
 
 // leasedBy looks up the event of a delivery. It returns nil unless the member still holds the event under the same
 // delivery token.
-func (q *queue) leasedBy(m *Member, h Held) *item {
+func (q *queue) leasedBy(m *Member, h Held) *openEvent {
 	t, err := token.ParseFor(h.Token, h.Position)
 	it := q.open[h.Position]
 	if err != nil || it == nil || it.state != stateLeased || it.lease.member != m ||

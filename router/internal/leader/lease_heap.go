@@ -63,7 +63,7 @@ const minLeaseEnds = 1024
 
 // endAt schedules a check of whether an event's delivery has timed out. If an earlier check is already scheduled,
 // nothing is added, because that check will schedule the next one.
-func (q *queue) endAt(it *item) {
+func (q *queue) endAt(it *openEvent) {
 	if l := &it.lease; l.looked == 0 || l.until < l.looked {
 		l.looked = l.until
 		q.ends.push(leaseEnd{it.position, l.until})
@@ -84,8 +84,8 @@ func (q *queue) isStaleEnd(end leaseEnd) bool {
 }
 
 // ended returns the events whose deliveries have timed out.
-func (q *queue) ended(now int64) []*item {
-	var over []*item
+func (q *queue) ended(now int64) []*openEvent {
+	var over []*openEvent
 	for len(q.ends) > 0 && q.ends[0].until <= now {
 		end := q.ends.pop()
 		if q.isStaleEnd(end) {

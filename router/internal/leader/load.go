@@ -15,7 +15,7 @@ import (
 func (d *dispatcher) load() error {
 	v := d.node.View()
 	defer v.Close()
-	d.inbox.begin(v.Index)
+	d.inbox.Begin(v.Index)
 	now := d.node.Now()
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -38,7 +38,7 @@ func (d *dispatcher) load() error {
 	}
 	d.cleanup.garbage = true
 	d.loaded.Store(true)
-	return d.answering.loadUnanswered(v)
+	return d.deadRequests.loadUnanswered(v)
 }
 
 // open builds the leader's in-memory state of one subscription. Members may still be handling pending events that they
@@ -55,7 +55,7 @@ func (d *dispatcher) open(v *core.View, s views.Subscription, now int64) error {
 	if err := d.ids.loadForms(v, q); err != nil {
 		return err
 	}
-	if err := q.loadFindings(v); err != nil {
+	if err := q.loadWhereStats(v); err != nil {
 		return err
 	}
 	if _, err := d.filters.loadChanges(v, q); err != nil {
@@ -71,7 +71,7 @@ func (d *dispatcher) open(v *core.View, s views.Subscription, now int64) error {
 		if err != nil {
 			return err
 		}
-		it := &item{position: p.Position, key: p.Key, attempts: p.Attempts, state: pending}
+		it := &openEvent{position: p.Position, key: p.Key, attempts: p.Attempts, state: pending}
 		if p.Due != 0 {
 			it.state = stateWaiting
 		}
@@ -137,7 +137,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		old.Config, old.Paused, old.Note = s.Config, s.Paused, s.Note
 		old.Where, old.Actor = s.Where, s.Actor
 		old.Meaning = s.Meaning
-		if err := old.loadFindings(v); err != nil {
+		if err := old.loadWhereStats(v); err != nil {
 			return err
 		}
 		old.order = subconfig.ParseOrderKey(s.Config.OrderingKey)

@@ -3,6 +3,7 @@ package leader
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/note"
 )
 
@@ -19,7 +20,7 @@ func (d *dispatcher) note(notes []any) error {
 		switch n := n.(type) {
 		case note.Done:
 			d.counts.settled(n.Verb, n.Dead)
-			d.answering.settled(n.Position)
+			d.deadRequests.settled(n.Position)
 			d.links.retryPostponed(n.Position)
 			if q := d.subs.byGeneration[n.Generation]; q != nil {
 				d.counts.took(q.open[n.Position], n.Verb, now)
@@ -47,7 +48,7 @@ func (d *dispatcher) note(notes []any) error {
 			}
 		case note.Returned:
 			if q := d.subs.byGeneration[n.Generation]; q != nil && q.open[n.Position] == nil {
-				it := &item{position: n.Position, attempts: n.Attempts}
+				it := &openEvent{position: n.Position, attempts: n.Attempts}
 				q.add(it)
 				d.subs.ready(q, it)
 			}
@@ -76,18 +77,18 @@ func (d *dispatcher) note(notes []any) error {
 			if err := d.changed(n.Name); err != nil {
 				return err
 			}
-			d.inbox.changed()
-		case outcome:
-			if n.failed {
-				d.retries = append(d.retries, n.then)
+			d.inbox.Changed()
+		case inbox.Outcome:
+			if n.Failed {
+				d.retries = append(d.retries, n.Then)
 			} else {
-				n.then()
+				n.Then()
 			}
 		case note.Unanswered:
-			d.answering.lookAt(n.Position)
+			d.deadRequests.lookAt(n.Position)
 		case note.Request:
-			// The request has ended. Its callers are woken elsewhere, by waiting.wake.
-			delete(d.answering.open, n.Position)
+			// The request has ended. Its callers are woken elsewhere, by responses.Waiters.
+			delete(d.deadRequests.open, n.Position)
 			d.links.retryPostponed(n.Position)
 		case note.Superseded:
 			d.supersede(n)
@@ -133,7 +134,7 @@ func (d *dispatcher) waited(q *queue, n note.Ready) {
 	it := q.open[n.Position]
 	switch {
 	case it == nil:
-		it = &item{position: n.Position, key: n.Key}
+		it = &openEvent{position: n.Position, key: n.Key}
 		q.add(it)
 		q.removeBarrier(n.Position)
 	case it.state != stateWaiting:

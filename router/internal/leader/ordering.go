@@ -19,7 +19,7 @@ type keyQueue struct {
 
 // takeKey reports whether the event is first in line for its ordering key. If not, it adds the event to the key's
 // waiting list.
-func (q *queue) takeKey(it *item) bool {
+func (q *queue) takeKey(it *openEvent) bool {
 	if it.key == 0 {
 		return true
 	}
@@ -42,7 +42,7 @@ func (q *queue) takeKey(it *item) bool {
 }
 
 // leaveKey releases the ordering key of a finished event, so that the key's next event can be delivered.
-func (q *queue) leaveKey(it *item) {
+func (q *queue) leaveKey(it *openEvent) {
 	l := q.keys[it.key]
 	if it.key == 0 || l == nil || l.holder != it.position {
 		return // If the event is in the waiting list, passKey skips it later.
@@ -70,7 +70,7 @@ func (q *queue) passKey(key uint64, l *keyQueue) {
 
 // place queues an event for the dispatcher's next action, which depends on the event's state. If another event with the
 // same ordering key comes first, the event joins that key's waiting list instead.
-func (q *queue) place(it *item) {
+func (q *queue) place(it *openEvent) {
 	if !q.takeKey(it) {
 		return
 	}
@@ -84,7 +84,7 @@ func (q *queue) place(it *item) {
 
 // pushReady queues an event that is ready for delivery. Events that may cause crashes are queued separately, because
 // they are delivered one at a time.
-func (q *queue) pushReady(it *item) {
+func (q *queue) pushReady(it *openEvent) {
 	if it.crashed && it.attempts >= q.isolateFrom() && q.isolated != it.position {
 		heap.Push(&q.toIsolate, it.position)
 	} else {
@@ -93,7 +93,7 @@ func (q *queue) pushReady(it *item) {
 }
 
 // popReady removes and returns the next event that is ready for delivery, or nil if there is none.
-func (q *queue) popReady() *item {
+func (q *queue) popReady() *openEvent {
 	for {
 		from := &q.again
 		alone := q.isolated == 0 && len(q.toIsolate) > 0

@@ -9,7 +9,7 @@ import (
 )
 
 // readyQueue is a queue with items that are ready, by position.
-func readyQueue(items ...item) *queue {
+func readyQueue(items ...openEvent) *queue {
 	q := newQueue(views.Subscription{Config: event.Subscription{MaxDeliver: 10}})
 	for i := range items {
 		it := &items[i]
@@ -29,7 +29,7 @@ func (q *queue) pops() (order []event.Position) {
 
 func TestWhatIsReadyComesInTheOrderOfItsPositions(t *testing.T) {
 	t.Parallel()
-	q := readyQueue(item{position: 5}, item{position: 3}, item{position: 9}, item{position: 4})
+	q := readyQueue(openEvent{position: 5}, openEvent{position: 3}, openEvent{position: 9}, openEvent{position: 4})
 	if got := q.pops(); !slices.Equal(got, []event.Position{3, 4, 5, 9}) {
 		t.Errorf("got %v", got)
 	}
@@ -38,7 +38,7 @@ func TestWhatIsReadyComesInTheOrderOfItsPositions(t *testing.T) {
 // An item that is no longer ready when its turn comes is passed.
 func TestWhatIsNotReadyAnyMoreIsPassed(t *testing.T) {
 	t.Parallel()
-	q := readyQueue(item{position: 1}, item{position: 2}, item{position: 3}, item{position: 4})
+	q := readyQueue(openEvent{position: 1}, openEvent{position: 2}, openEvent{position: 3}, openEvent{position: 4})
 	q.put(q.open[1], stateLeased)
 	q.open[2].blocked = true
 	q.done(3)
@@ -50,10 +50,10 @@ func TestWhatIsNotReadyAnyMoreIsPassed(t *testing.T) {
 // Events that crashed repeatedly come alone: the next when the one before is done.
 func TestOneLonerComesAtATimeBesideTheOthers(t *testing.T) {
 	t.Parallel()
-	crashed := func(p event.Position, attempts int) item {
-		return item{position: p, crashed: true, attempts: attempts}
+	crashed := func(p event.Position, attempts int) openEvent {
+		return openEvent{position: p, crashed: true, attempts: attempts}
 	}
-	q := readyQueue(crashed(1, 2), crashed(2, 5), crashed(3, 1), item{position: 4, attempts: 7})
+	q := readyQueue(crashed(1, 2), crashed(2, 5), crashed(3, 1), openEvent{position: 4, attempts: 7})
 	if got := q.pops(); !slices.Equal(got, []event.Position{1, 3, 4}) || q.isolated != 1 {
 		t.Errorf("got %v, %d alone; want 2 to wait for 1", got, q.isolated)
 	}
@@ -70,7 +70,7 @@ func TestOneLonerComesAtATimeBesideTheOthers(t *testing.T) {
 
 func TestALonerThatIsGoneGivesTheNextItsTurn(t *testing.T) {
 	t.Parallel()
-	q := readyQueue(item{position: 1, crashed: true, attempts: 3}, item{position: 2, crashed: true, attempts: 3})
+	q := readyQueue(openEvent{position: 1, crashed: true, attempts: 3}, openEvent{position: 2, crashed: true, attempts: 3})
 	q.done(1)
 	if got := q.pops(); !slices.Equal(got, []event.Position{2}) {
 		t.Errorf("got %v, want 2", got)

@@ -2,32 +2,32 @@ package leader
 
 import "github.com/edri-io/edri/event"
 
-type state uint8
+type eventState uint8
 
 const (
-	stateReady     state = iota // The event can be delivered.
-	stateUncovered              // The event can be delivered once it is stored as pending.
-	stateSuspect                // The previous leader may have delivered the event; that attempt must be counted.
-	stateCounting               // The operation that counts the previous leader's attempt is in flight.
-	stateFailing                // The operation that fails or skips the event is in flight.
-	stateWaiting                // The event waits for its backoff to end.
-	stateAside                  // The event is a request that no member may take now.
+	stateReady     eventState = iota // The event can be delivered.
+	stateUncovered                   // The event can be delivered once it is stored as pending.
+	stateSuspect                     // The previous leader may have delivered the event; that attempt must be counted.
+	stateCounting                    // The operation that counts the previous leader's attempt is in flight.
+	stateFailing                     // The operation that fails or skips the event is in flight.
+	stateWaiting                     // The event waits for its backoff to end.
+	statePostponed                   // The event is a request that no member may take now.
 	stateLeased
 
 	states = iota
 )
 
-// item is the leader's in-memory state of an event that a subscription has selected and not finished.
-type item struct {
+// openEvent is the leader's in-memory state of an event that a subscription has selected and not finished.
+type openEvent struct {
 	position         event.Position
 	key              uint64
-	attempts         int   // the number of failed attempts
-	state            state // set by queue.put
-	blocked          bool  // true if an earlier event with the same ordering key must finish first
-	settling         bool  // true while the member's result, such as an ack, is being committed
-	crashed          bool  // the member was lost during the last attempt
-	lateCheckDelayed bool  // true if the request has waited for its next check; see delayLateCheck
-	deleted          bool  // true if markDeleted has found the event missing from the journal
+	attempts         int        // the number of failed attempts
+	state            eventState // set by queue.put
+	blocked          bool       // true if an earlier event with the same ordering key must finish first
+	settling         bool       // true while the member's result, such as an ack, is being committed
+	crashed          bool       // the member was lost during the last attempt
+	lateCheckDelayed bool       // true if the request has waited for its next check; see delayLateCheck
+	deleted          bool       // true if markDeleted has found the event missing from the journal
 	lease            lease
 	// This is the cluster time at which this leader delivered the event for the current attempt, or 0 if it has not.
 	delivered int64
@@ -45,7 +45,7 @@ type lease struct {
 	memory  int64 // the bytes that the lease adds to Member.memory
 }
 
-func (q *queue) add(it *item) {
+func (q *queue) add(it *openEvent) {
 	q.open[it.position] = it
 	q.in[it.state]++
 	q.oldest = min(q.oldest, it.position)
@@ -53,7 +53,7 @@ func (q *queue) add(it *item) {
 
 // put changes the delivery state of an unfinished event. Unless the new state is stateLeased, the event is no longer
 // reserved for a member.
-func (q *queue) put(it *item, s state) {
+func (q *queue) put(it *openEvent, s eventState) {
 	it.lease.refund()
 	q.in[it.state]--
 	q.in[s]++
@@ -67,7 +67,7 @@ func (q *queue) put(it *item, s state) {
 }
 
 // revoke tells the member that is handling an event to stop. The event (it) may be nil.
-func (q *queue) revoke(it *item) {
+func (q *queue) revoke(it *openEvent) {
 	if it != nil && it.state == stateLeased && it.lease.member != nil {
 		m := it.lease.member
 		m.lose(Held{it.position, m.dispatcher.tokens.encodeToken(q.tokenOf(it))})
@@ -82,7 +82,7 @@ func (q *queue) done(p event.Position) {
 	}
 	q.in[it.state]--
 	it.lease.refund()
-	q.pace.finished++
+	q.progress.finished++
 	delete(q.open, p)
 	if q.isolated == p {
 		q.isolated = 0

@@ -39,7 +39,7 @@ func (l *lease) charge(eventBytes int) {
 
 // chargeResumed counts the memory of a push delivery that a member continues after reconnecting. The event's size comes
 // from the journal, because another leader may have delivered the event.
-func (d *dispatcher) chargeResumed(q *queue, it *item) {
+func (d *dispatcher) chargeResumed(q *queue, it *openEvent) {
 	if !q.pushes() {
 		return
 	}

@@ -24,15 +24,15 @@ import (
 // q.open.
 type queue struct {
 	views.Subscription
-	order    subconfig.OrderKey
-	ids      queueIDs
-	findings findings
-	saved    savedFindings
-	warnings warningCounts
+	order      subconfig.OrderKey
+	ids        queueIDs
+	whereStats whereStats
+	saved      savedWhereStats
+	warnings   warningCounts
 	// A link's subscription expects a member to connect until this time. The time is set when the leader loads the
 	// subscription, and when a member leaves.
 	expectedUntil int64
-	silence       silence // only a link's subscription has entries
+	unresponsive  unresponsive // only a link's subscription has entries
 	// These times help to guess whether a program with an old filter has yet to join (see mayLackPrograms). Members of
 	// the previous leader may reconnect until rejoinUntil. lastJoin is the time of the last join that did not overlap
 	// with a filter change.
@@ -40,8 +40,8 @@ type queue struct {
 	absent                []absentProgram // programs that lost their connections, oldest first
 
 	committed, proposed, matched event.Position
-	// live is true if the subscription has caught up: it has seen all events up to subscriptions.live. During that time,
-	// q.matched is not updated.
+	// live is true if the subscription has caught up: it has seen all events up to subscriptions.live. During that
+	// time, q.matched is not updated.
 	live bool
 	// This flag is true if the leader found a matching event beyond q.matched, but no member had capacity for it.
 	more bool
@@ -55,11 +55,11 @@ type queue struct {
 	// A previous leader may have delivered events up to this position without storing them as pending.
 	start event.Position
 
-	open map[event.Position]*item
+	open map[event.Position]*openEvent
 	// oldest caches the lowest position in q.open. It is valid only while q.open has that position; see oldestOpen.
 	oldest event.Position
-	in     [states]int // the number of unfinished events in each state
-	fresh  []*item     // the unfinished events beyond q.proposed, in ascending order
+	in     [states]int  // the number of unfinished events in each state
+	fresh  []*openEvent // the unfinished events beyond q.proposed, in ascending order
 	// This counter rises whenever the leader starts over after a failed move of the cursor (see cursors.rewind). The
 	// leader ignores the results of proposals that it made under an older value.
 	chain uint64
@@ -67,7 +67,7 @@ type queue struct {
 	again     positions // the events that are ready for delivery
 	toIsolate positions // ready events that may cause crashes, and so are delivered one at a time
 	suspects  positions
-	uncovered []*item // events that must be stored as pending before their delivery, in ascending order
+	uncovered []*openEvent // events that must be stored as pending before their delivery, in ascending order
 	// This is the position of the event in flight that is suspected of causing crashes, or 0 if there is none. Only one
 	// such event is delivered at a time, so that a crash does not count against the others.
 	isolated event.Position
@@ -88,7 +88,7 @@ type queue struct {
 	// once that time has passed, or if there is no need to wait (see needsNoAdoption).
 	adoptUntil int64
 	queued     bool // true if the queue is in subscriptions.work
-	pace       pace
+	progress   progress
 	attempts   AttemptCounts
 	pinned     event.Position
 	// These fields apply if the subscription blocks retention for too long. The leader last proposed to give up the
@@ -101,7 +101,7 @@ func newQueue(s views.Subscription) *queue {
 	return &queue{
 		Subscription: s, order: subconfig.ParseOrderKey(s.Config.OrderingKey),
 		committed: s.Cursor, proposed: s.Cursor, matched: s.Cursor, pinned: s.Cursor,
-		open: map[event.Position]*item{}, keys: map[uint64]*keyQueue{}, barriers: map[event.Position]uint64{},
+		open: map[event.Position]*openEvent{}, keys: map[uint64]*keyQueue{}, barriers: map[event.Position]uint64{},
 	}
 }
 
@@ -111,7 +111,7 @@ func (q *queue) adopting() bool { return q.adoptUntil != 0 }
 // allBack reports whether reconnected members have resumed all unfinished events that the previous leader may have
 // delivered.
 func (q *queue) allBack() bool {
-	return q.in[stateSuspect]+q.in[stateReady]+q.in[stateUncovered]+q.in[stateAside] == 0
+	return q.in[stateSuspect]+q.in[stateReady]+q.in[stateUncovered]+q.in[statePostponed] == 0
 }
 
 // needsNoAdoption reports whether a new leader can stop waiting for members to reconnect. That is the case if no absent

@@ -27,7 +27,7 @@ func (d *dispatcher) feed() (more bool, err error) {
 	if v.Mark.Last <= d.subs.live || d.subs.liveQueues == 0 {
 		return false, nil // Subscriptions that are behind get their events from serveFresh instead.
 	}
-	if d.inbox.behind() {
+	if d.inbox.Behind() {
 		return true, nil // Load the subscription changes first, because a new filter may apply to events in this view.
 	}
 	from := max(d.subs.live+1, v.Journal().First())
@@ -42,7 +42,7 @@ func (d *dispatcher) feed() (more bool, err error) {
 		}
 		cache.Reset()
 		for q := range d.subs.matcher.candidates(&h) {
-			if !q.live || rec.Position <= q.matched || !q.findings.matches(&q.Subscription, &rec, &h, &cache) {
+			if !q.live || rec.Position <= q.matched || !q.whereStats.matches(&q.Subscription, &rec, &h, &cache) {
 				continue
 			}
 			if err := d.give(v, q, &rec, &h); err != nil {
@@ -88,7 +88,7 @@ func (d *dispatcher) serveAll() (more bool, err error) {
 	}
 	v := d.node.View()
 	defer v.Close()
-	if d.inbox.behind() {
+	if d.inbox.Behind() {
 		// Load the subscription changes first, because a new filter may apply to events in this view.
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -224,8 +224,8 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 	if query.From > query.To {
 		return nil
 	}
-	findings := q.findings // Work on a copy, because other goroutines read q.findings while the lock is released here.
-	defer func() { q.findings = findings }()
+	findings := q.whereStats // Work on a copy, because other goroutines read q.whereStats while the lock is released here.
+	defer func() { q.whereStats = findings }()
 	d.mu.Unlock()
 	defer d.mu.Lock()
 	r := v.Journal().Read(query)

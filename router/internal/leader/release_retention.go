@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/router/internal/views"
@@ -42,7 +43,7 @@ func holdOf(q *queue) holdLimits {
 // The type pinReleaser lets retention delete the events that were held back for too long.
 type pinReleaser struct {
 	node  Node
-	inbox *inbox
+	inbox *inbox.Inbox
 	subs  *subscriptions
 
 	// The method releaseHeld scans the pins, which are rows that keep retention from deleting events. These fields hold
@@ -108,7 +109,7 @@ func (r *pinReleaser) releaseHeld(now int64) error {
 func (r *pinReleaser) propose(body []byte) {
 	r.releasing++
 	r.node.Enqueue(ops.Release, body, func(*event.Error) {
-		r.inbox.add(outcome{then: func() { r.releasing-- }})
+		r.inbox.Add(inbox.Outcome{Then: func() { r.releasing-- }})
 	})
 }
 

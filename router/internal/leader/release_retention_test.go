@@ -59,9 +59,9 @@ func lead(h *hall) *desk {
 func (k *desk) settle() {
 	k.Helper()
 	for range 1000 {
-		k.d.inbox.put(k.Index, k.witness.notes)
+		k.d.inbox.Put(k.Index, k.witness.notes)
 		k.witness.notes = nil
-		busy, err := k.d.step(k.d.inbox.take())
+		busy, err := k.d.step(k.d.inbox.Take())
 		if err != nil {
 			k.Fatalf("step: %v", err)
 		}
@@ -73,7 +73,7 @@ func (k *desk) settle() {
 			if r.Error != nil {
 				failed = event.Errorf(event.Code(r.Error.Code), "%s", r.Error.Message)
 			}
-			k.d.inbox.put(k.Index, k.witness.notes)
+			k.d.inbox.Put(k.Index, k.witness.notes)
 			k.witness.notes = nil
 			p.done(failed)
 		}

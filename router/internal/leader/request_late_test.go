@@ -58,7 +58,7 @@ func TestAFailingObserverOnlyDelaysALink(t *testing.T) {
 		clerk.says(p, edriv1.Settle_NAK)
 		s.wait(delay - time.Second)
 		link.gets("")
-		s.wait(time.Second + asideTime + 2*leaseTick)
+		s.wait(time.Second + postponeTime + 2*leaseTick)
 		link.gets("1")
 		link.claims(p, "")
 	}

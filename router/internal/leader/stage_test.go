@@ -160,7 +160,7 @@ func (s *stage) commitFirst(n int) {
 // step lets the dispatcher do one step.
 func (s *stage) step() (busy bool) {
 	s.Helper()
-	busy, err := s.d.step(s.d.inbox.take())
+	busy, err := s.d.step(s.d.inbox.Take())
 	if err != nil {
 		s.Fatalf("step: %v", err)
 	}
@@ -176,7 +176,7 @@ func (s *stage) run() {
 	for range idle {
 		busy := s.step()
 		s.commit()
-		heard := !s.d.inbox.isEmpty()
+		heard := !s.d.inbox.IsEmpty()
 		if !busy && !heard && len(s.log) == 0 {
 			return
 		}

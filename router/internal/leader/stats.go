@@ -62,15 +62,15 @@ type Timers struct {
 func (r *Leader) Time(t Timers) { r.counts.timers = t }
 
 // began records the start of a delivery for the timing metrics. It takes the event's commit time and the current time.
-func (c *counts) began(it *item, stamp, now int64) {
+func (c *counts) began(it *openEvent, stamp, now int64) {
 	it.delivered = now
 	if it.attempts == 0 && c.timers.Waited != nil {
 		c.timers.Waited(time.Duration(max(now-stamp, 0)))
 	}
 }
 
-// took reports the duration of a finished attempt to Timers.Attempt. The item may be nil.
-func (c *counts) took(it *item, verb int, now int64) {
+// took reports the duration of a finished attempt to Timers.Attempt. The event may be nil.
+func (c *counts) took(it *openEvent, verb int, now int64) {
 	if it != nil && it.delivered != 0 && c.timers.Attempt != nil {
 		c.timers.Attempt(verb, time.Duration(max(now-it.delivered, 0)))
 	}
@@ -143,7 +143,7 @@ func (d *dispatcher) stats(s *Stats) error {
 		if q.full() {
 			s.Blocked++
 		}
-		if q.pace.since != 0 {
+		if q.progress.since != 0 {
 			s.Stuck++
 		}
 		if p := q.oldestOpen(); p != 0 && (oldest == 0 || p < oldest) {

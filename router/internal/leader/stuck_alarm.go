@@ -26,8 +26,9 @@ const (
 	stuckAlarm = "backlog of " // The subscription's name follows this prefix.
 )
 
-// pace tracks a subscription's progress between periodic checks, to detect that it is stuck. Times are in cluster time.
-type pace struct {
+// progress tracks a subscription's progress between periodic checks, to detect that it is stuck. Times are in cluster
+// time.
+type progress struct {
 	finished uint64 // the number of finished events, which the queue increments
 	seen     uint64 // the number of finished events at the last check
 	last     int64  // when a check last found progress or no waiting events; 0 before the first check
@@ -36,7 +37,7 @@ type pace struct {
 }
 
 // look checks a subscription's progress, and records whether the subscription is stuck.
-func (p *pace) look(now int64, waits bool, grace func() time.Duration) {
+func (p *progress) look(now int64, waits bool, grace func() time.Duration) {
 	switch {
 	case !waits || p.last == 0:
 		p.last, p.since = now, 0
@@ -57,7 +58,7 @@ func (p *pace) look(now int64, waits bool, grace func() time.Duration) {
 // waits reports whether the subscription has unfinished events that members could handle.
 func (q *queue) waits() bool {
 	held, _ := q.held() // Events behind dead letters wait for an operator; see checkHeldBack.
-	return !q.Paused && (len(q.open) > held+q.in[stateAside] || q.more || len(q.ahead) > 0)
+	return !q.Paused && (len(q.open) > held+q.in[statePostponed] || q.more || len(q.ahead) > 0)
 }
 
 // grace returns the extra time before the subscription counts as stuck. It is ack_wait if a member is working on an
@@ -78,13 +79,13 @@ func (q *queue) grace() time.Duration {
 func (a *alarms) checkStuck(now int64) error {
 	var stuck []*queue
 	for _, q := range a.subs.queues {
-		q.pace.look(now, q.waits(), q.grace)
-		if q.pace.since != 0 {
+		q.progress.look(now, q.waits(), q.grace)
+		if q.progress.since != 0 {
 			stuck = append(stuck, q)
 		}
 	}
 	slices.SortFunc(stuck, func(a, b *queue) int {
-		return cmp.Or(cmp.Compare(a.pace.since, b.pace.since), cmp.Compare(a.Config.Name, b.Config.Name))
+		return cmp.Or(cmp.Compare(a.progress.since, b.progress.since), cmp.Compare(a.Config.Name, b.Config.Name))
 	})
 	var told []string
 	if len(stuck) > 0 {
@@ -112,7 +113,7 @@ func (a *alarms) checkStuck(now int64) error {
 
 func (q *queue) stuckSince() string {
 	return fmt.Sprintf("subscription %q has been stuck since %s: events wait", q.Config.Name,
-		time.Unix(0, q.pace.since).UTC().Format(time.RFC3339))
+		time.Unix(0, q.progress.since).UTC().Format(time.RFC3339))
 }
 
 func (q *queue) tellMembers() string {

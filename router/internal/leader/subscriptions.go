@@ -2,13 +2,14 @@ package leader
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/views"
 )
 
 // The type subscriptions holds the queues of all subscriptions, and knows which of them have work.
 type subscriptions struct {
 	node  Node
-	inbox *inbox
+	inbox *inbox.Inbox
 
 	queues map[string]*queue
 	// byGeneration finds a subscription by its generation, a unique number that changes at each seek. The state
@@ -29,7 +30,7 @@ func (s *subscriptions) enqueue(q *queue) {
 		q.queued = true
 		s.work = append(s.work, q)
 	}
-	s.inbox.signal()
+	s.inbox.Signal()
 }
 
 // dropAhead drops the events that were read ahead, so that their positions are read again.
@@ -41,7 +42,7 @@ func (s *subscriptions) dropAhead(q *queue) {
 }
 
 // ready marks an event as ready for delivery, and puts its subscription on the dispatcher's work list.
-func (s *subscriptions) ready(q *queue, it *item) {
+func (s *subscriptions) ready(q *queue, it *openEvent) {
 	q.put(it, stateReady)
 	q.place(it)
 	s.enqueue(q)
@@ -59,9 +60,10 @@ func (s *subscriptions) setLive(q *queue, live bool) {
 	}
 }
 
-// justDeleted reports whether q's subscription has been deleted, although the dispatcher has not loaded that change yet.
+// justDeleted reports whether q's subscription has been deleted, although the dispatcher has not loaded that change
+// yet.
 func (s *subscriptions) justDeleted(q *queue) bool {
-	if !s.inbox.behind() {
+	if !s.inbox.Behind() {
 		return false
 	}
 	v := s.node.View()
@@ -73,7 +75,7 @@ func (s *subscriptions) justDeleted(q *queue) bool {
 // notFound returns the error for an unknown subscription. If the dispatcher has not loaded all subscription changes
 // yet, the subscription may be new. The error then has the code "unavailable", so that the client retries.
 func (s *subscriptions) notFound(name string) *event.Error {
-	if s.inbox.behind() {
+	if s.inbox.Behind() {
 		return errBehind()
 	}
 	return views.NoSubscription(name)

@@ -37,7 +37,7 @@ func (ts *tokens) ofThisEpoch(h Held) bool {
 }
 
 // tokenOf returns the token that identifies the current delivery of an event.
-func (q *queue) tokenOf(it *item) token.Token {
+func (q *queue) tokenOf(it *openEvent) token.Token {
 	return token.Token{Generation: q.Generation, Attempt: it.lease.attempt, Position: it.position, Term: it.lease.term, Lease: it.lease.number}
 }
 

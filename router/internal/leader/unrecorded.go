@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/router/internal/token"
@@ -58,7 +59,7 @@ type Response struct {
 // unrecordedRequests holds the unanswered requests that exist only in the leader's memory, and not in the journal.
 type unrecordedRequests struct {
 	node   Node
-	inbox  *inbox
+	inbox  *inbox.Inbox
 	subs   *subscriptions
 	links  *forwarding
 	tokens *tokens
@@ -151,7 +152,7 @@ func (s *unrecordedRequests) ask(principal string, o *routerop.Send) (*unrecorde
 	}
 	m, there := s.answerer(a)
 	switch {
-	case !there && s.inbox.behind():
+	case !there && s.inbox.Behind():
 		return nil, errBehind()
 	case !there && !s.expects(a.typ, now):
 		return nil, noAnswerer(a.typ)

@@ -19,7 +19,8 @@ type warningCounts struct {
 	repeatedUntil int64 // when the alarm about repeated effects ends; see alarmRepeated
 }
 
-// The type alarms tells operators about subscriptions that need their attention. It delivers nothing and proposes nothing.
+// The type alarms tells operators about subscriptions that need their attention. It delivers nothing and proposes
+// nothing.
 type alarms struct {
 	node   Node
 	logger *slog.Logger
@@ -27,7 +28,7 @@ type alarms struct {
 }
 
 // countKeyless counts a newly matched event if it lacks the subscription's ordering key.
-func (a *alarms) countKeyless(q *queue, it *item) {
+func (a *alarms) countKeyless(q *queue, it *openEvent) {
 	if it.key != 0 || q.Config.OrderingKey == "" || q.Linked {
 		return
 	}
@@ -39,7 +40,7 @@ func (a *alarms) countKeyless(q *queue, it *item) {
 }
 
 // countSkippedRequest counts a request that is skipped because it no longer accepts responses.
-func (a *alarms) countSkippedRequest(q *queue, it *item, r *views.Request) {
+func (a *alarms) countSkippedRequest(q *queue, it *openEvent, r *views.Request) {
 	if q.Linked {
 		return
 	}

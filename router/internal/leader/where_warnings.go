@@ -11,13 +11,14 @@ import (
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/routerop"
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/router/internal/views"
 )
 
-// edri warns if a `where` condition looks wrong, for example if it names a field that no event has. Findings are the
-// statistics for these warnings. The leader collects them while it matches events, and saves them for the next leader.
+// edri warns if a `where` condition looks wrong, for example if it names a field that no event has. The leader collects
+// statistics for these warnings while it matches events, and saves them for the next leader.
 const (
 	// saveEvery is the minimum time between two saves of a subscription's `where` statistics.
 	saveEvery = time.Second
@@ -25,9 +26,9 @@ const (
 	maxSaves = 20
 )
 
-// The type findings holds statistics for warnings about a `where` condition, such as that it names a field which no
+// The type whereStats holds statistics for warnings about a `where` condition, such as that it names a field which no
 // event has. They cover the events that passed the subscription's filter. A seek resets them.
-type findings struct {
+type whereStats struct {
 	filter.Findings
 	where     string
 	selection uint64         // a hash of the settings that select events; see selectionOf
@@ -37,12 +38,12 @@ type findings struct {
 // haveSelectionOf reports whether two sets of statistics were collected with the same subscription settings. It
 // compares the `where` condition itself and not only its hash, because the statistics refer to the condition's fields
 // by index.
-func (f *findings) haveSelectionOf(other *findings) bool {
+func (f *whereStats) haveSelectionOf(other *whereStats) bool {
 	return f.selection == other.selection && f.where == other.where
 }
 
-// savedFindings holds the statistics about a `where` condition that the leader last proposed to save.
-type savedFindings struct {
+// savedWhereStats holds the statistics about a `where` condition that the leader last proposed to save.
+type savedWhereStats struct {
 	filter.Findings
 	failed bool
 	next   int64 // the earliest time of the next save
@@ -56,13 +57,13 @@ func selectionOf(s *event.Subscription) uint64 {
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
-// viewFindings returns the saved statistics about a subscription's `where` condition. It returns empty statistics if
+// viewWhereStats returns the saved statistics about a subscription's `where` condition. It returns empty statistics if
 // none were saved for the current settings.
-func viewFindings(v *core.View, s *views.Subscription) (findings, error) {
+func viewWhereStats(v *core.View, s *views.Subscription) (whereStats, error) {
 	if s.Where == nil {
-		return findings{}, nil
+		return whereStats{}, nil
 	}
-	f := findings{Findings: s.Where.NewFindings(), where: s.Config.Where, selection: selectionOf(&s.Config)}
+	f := whereStats{Findings: s.Where.NewFindings(), where: s.Config.Where, selection: selectionOf(&s.Config)}
 	row, err := v.Get(rows.Table, rows.NumberKey(rows.KindFindings, s.Generation))
 	if row == nil || err != nil {
 		return f, err
@@ -74,20 +75,20 @@ func viewFindings(v *core.View, s *views.Subscription) (findings, error) {
 	return f, err
 }
 
-// loadFindings loads the saved statistics about the `where` condition, unless q already has statistics for the same
+// loadWhereStats loads the saved statistics about the `where` condition, unless q already has statistics for the same
 // settings.
-func (q *queue) loadFindings(v *core.View) error {
-	f, err := viewFindings(v, &q.Subscription)
-	if !f.haveSelectionOf(&q.findings) {
-		q.findings = f
-		q.saved = savedFindings{Findings: f.Findings}
+func (q *queue) loadWhereStats(v *core.View) error {
+	f, err := viewWhereStats(v, &q.Subscription)
+	if !f.haveSelectionOf(&q.whereStats) {
+		q.whereStats = f
+		q.saved = savedWhereStats{Findings: f.Findings}
 	}
 	return err
 }
 
 // matches reports whether a subscription selects an event. It also adds the event to the statistics about the `where`
 // condition.
-func (f *findings) matches(s *views.Subscription, rec *log.Record, h *event.Header, cache *filter.Cache) bool {
+func (f *whereStats) matches(s *views.Subscription, rec *log.Record, h *event.Header, cache *filter.Cache) bool {
 	if !views.PassesFilter(s, h, rec.Stream) {
 		return false
 	}
@@ -101,7 +102,7 @@ func (f *findings) matches(s *views.Subscription, rec *log.Record, h *event.Head
 
 // selects reports whether a subscription selects a journal record. It also adds the event to the statistics about the
 // `where` condition.
-func (f *findings) selects(s *views.Subscription, rec *log.Record, cache *filter.Cache) (bool, error) {
+func (f *whereStats) selects(s *views.Subscription, rec *log.Record, cache *filter.Cache) (bool, error) {
 	// f.Skips is a shortcut that rejects an event without checking the filter. Avoid it while the `where` condition
 	// names a field that no event has had so far. The warning about that field must count only events that pass the
 	// filter.
@@ -113,19 +114,19 @@ func (f *findings) selects(s *views.Subscription, rec *log.Record, cache *filter
 	return err == nil && f.matches(s, rec, &h, cache), err
 }
 
-// saveFindings proposes to save the changed statistics about `where` conditions, so that the next leader has them.
-func (d *dispatcher) saveFindings(now int64) {
+// saveWhereStats proposes to save the changed statistics about `where` conditions, so that the next leader has them.
+func (d *dispatcher) saveWhereStats(now int64) {
 	saves := 0
 	for _, q := range d.subs.queues {
-		f := &q.findings
+		f := &q.whereStats
 		if q.Where == nil || now < q.saved.next || !q.saved.failed && !f.Differs(&q.saved.Findings) {
 			continue
 		}
-		q.saved = savedFindings{Findings: f.Findings, next: now + int64(saveEvery)}
+		q.saved = savedWhereStats{Findings: f.Findings, next: now + int64(saveEvery)}
 		o := routerop.Findings{Generation: q.Generation, Selection: f.selection, Through: f.through, Findings: f.Append(nil)}
 		d.node.Enqueue(ops.SaveFindings, o.Encode(), func(err *event.Error) {
 			if err != nil {
-				d.inbox.add(outcome{failed: true, then: func() { q.saved.failed = true }})
+				d.inbox.Add(inbox.Outcome{Failed: true, Then: func() { q.saved.failed = true }})
 			}
 		})
 		saves++
@@ -135,18 +136,18 @@ func (d *dispatcher) saveFindings(now int64) {
 	}
 }
 
-// findingsOf returns the statistics about a subscription's `where` condition. The leader has the current values in
+// whereStatsOf returns the statistics about a subscription's `where` condition. The leader has the current values in
 // memory. A follower returns the last saved values.
-func (r *Leader) findingsOf(v *core.View, s *views.Subscription) (findings, error) {
-	f, err := viewFindings(v, s)
+func (r *Leader) whereStatsOf(v *core.View, s *views.Subscription) (whereStats, error) {
+	f, err := viewWhereStats(v, s)
 	d := r.leading.Load()
 	if d == nil || s.Where == nil {
 		return f, err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if q := d.subs.byGeneration[s.Generation]; q != nil && f.haveSelectionOf(&q.findings) {
-		f = q.findings
+	if q := d.subs.byGeneration[s.Generation]; q != nil && f.haveSelectionOf(&q.whereStats) {
+		f = q.whereStats
 	}
 	return f, err
 }
@@ -155,5 +156,5 @@ func (r *Leader) findingsOf(v *core.View, s *views.Subscription) (findings, erro
 // compared. A warning may quote an event, which it gets from the callback. The callback returns nil for an event that
 // must not be quoted.
 func (i *Info) WhereWarnings(example func(event.Position) (encoded []byte, stream string, stamp int64)) []string {
-	return i.Where.Warnings(&i.findings.Findings, true, example)
+	return i.Where.Warnings(&i.whereStats.Findings, true, example)
 }

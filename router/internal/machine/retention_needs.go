@@ -150,7 +150,8 @@ func subscriptionOfPin(v *core.View, p core.Pin) (views.Subscription, bool, erro
 // Beyond these limits, the retention rules for single streams or types ignore the row that protects the events (the
 // pin). The pin stays, because it still protects the events that no such rule covers.
 //
-// The pins of dead letters and requests are removed by the leader instead (router/internal/leader/release_retention.go).
+// The pins of dead letters and requests are removed by the leader instead
+// (router/internal/leader/release_retention.go).
 func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error) {
 	if len(p.Name) != 9 || p.Name[0] != rows.KindProgress {
 		return 0, 0, nil

@@ -45,7 +45,8 @@ func DeadOf(v *core.View, id uint64, after event.Position, limit int) (list []De
 	return list, false, it.Err()
 }
 
-// Redrivable returns the positions of the dead letters that a redrive can deliver, at most as many as one redrive takes.
+// Redrivable returns the positions of the dead letters that a redrive can deliver, at most as many as one redrive
+// takes.
 // If wanted is not empty, it selects only from those positions. It also reports whether it has left out a dead letter
 // whose event is deleted, or whose request accepts no response.
 func Redrivable(v *core.View, name string, wanted []uint64, now int64) (positions []uint64, leftOut bool, _ error) {

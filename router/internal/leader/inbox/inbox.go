@@ -1,4 +1,4 @@
-package leader
+package inbox
 
 import (
 	"slices"
@@ -9,15 +9,15 @@ import (
 	"github.com/edri-io/edri/router/internal/note"
 )
 
-// inbox is the dispatcher's queue of incoming messages. They are the state machine's change notifications, and the
+// Inbox is the dispatcher's queue of incoming messages. They are the state machine's change notifications, and the
 // results of proposed operations. The queue is unbounded, so senders never wait.
-type inbox struct {
+type Inbox struct {
 	wake     chan struct{}
-	changing *atomic.Bool // see newInbox
+	changing *atomic.Bool // see New
 
 	mu    sync.Mutex
 	notes []any
-	// These notifications arrived before the dispatcher began to load the state; see inbox.begin.
+	// These notifications arrived before the dispatcher began to load the state; see Begin.
 	early []batch
 	begun bool
 	after uint64 // the Raft index up to which the dispatcher has loaded the state, and needs no notifications
@@ -31,15 +31,15 @@ type batch struct {
 	notes []any
 }
 
-// outcome holds the callback to run when a proposed operation has ended. The dispatcher's goroutine runs it after the
+// Outcome holds the callback to run when a proposed operation has ended. The dispatcher's goroutine runs it after the
 // notifications from all earlier Raft entries. If the operation failed, the callback waits for the next tick.
-type outcome struct {
-	failed bool
-	then   func()
+type Outcome struct {
+	Failed bool
+	Then   func()
 }
 
-// put queues change notifications for the dispatcher. It takes the index of the last Raft entry that they cover.
-func (b *inbox) put(index uint64, notes []any) {
+// Put queues change notifications for the dispatcher. It takes the index of the last Raft entry that they cover.
+func (b *Inbox) Put(index uint64, notes []any) {
 	b.mu.Lock()
 	switch {
 	case !b.begun:
@@ -52,18 +52,18 @@ func (b *inbox) put(index uint64, notes []any) {
 	wakeup.Send(b.wake)
 }
 
-// add queues the result of a proposed operation.
-func (b *inbox) add(o outcome) {
+// Add queues the result of a proposed operation.
+func (b *Inbox) Add(o Outcome) {
 	b.mu.Lock()
 	b.notes = append(b.notes, o)
 	b.mu.Unlock()
 	wakeup.Send(b.wake)
 }
 
-// begin records the Raft index at which the dispatcher loads the state. Notifications up to that index are dropped,
+// Begin records the Raft index at which the dispatcher loads the state. Notifications up to that index are dropped,
 // because the loaded state includes their changes. Later notifications stay queued, even if they arrived before this
 // call.
-func (b *inbox) begin(index uint64) {
+func (b *Inbox) Begin(index uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, e := range b.early {
@@ -74,7 +74,7 @@ func (b *inbox) begin(index uint64) {
 	b.early, b.begun, b.after = nil, true, index
 }
 
-func (b *inbox) append(notes []any) {
+func (b *Inbox) append(notes []any) {
 	b.notes = append(b.notes, notes...)
 	for _, n := range notes {
 		if _, ok := n.(note.Subscription); ok {
@@ -83,23 +83,23 @@ func (b *inbox) append(notes []any) {
 	}
 }
 
-// changed records that the dispatcher has loaded one subscription change.
-func (b *inbox) changed() {
+// Changed records that the dispatcher has loaded one subscription change.
+func (b *Inbox) Changed() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.changes--
 }
 
-// behind reports whether the dispatcher has subscription changes left to load. A client may already know that its
+// Behind reports whether the dispatcher has subscription changes left to load. A client may already know that its
 // change is committed.
-func (b *inbox) behind() bool {
+func (b *Inbox) Behind() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.changes > 0 || b.changing.Load()
 }
 
-// take removes and returns all messages.
-func (b *inbox) take() []any {
+// Take removes and returns all messages.
+func (b *Inbox) Take() []any {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	notes := b.notes
@@ -107,23 +107,23 @@ func (b *inbox) take() []any {
 	return notes
 }
 
-// newInbox returns an empty inbox. The caller sets the flag (changing) just before readers can see a change to a
+// New returns an empty inbox. The caller sets the flag (changing) just before readers can see a change to a
 // subscription. The inbox clears it when the notification has arrived.
-func newInbox(changing *atomic.Bool) *inbox {
-	return &inbox{wake: make(chan struct{}, 1), changing: changing}
+func New(changing *atomic.Bool) *Inbox {
+	return &Inbox{wake: make(chan struct{}, 1), changing: changing}
 }
 
-// signal wakes the dispatcher.
-func (b *inbox) signal() { wakeup.Send(b.wake) }
+// Signal wakes the dispatcher.
+func (b *Inbox) Signal() { wakeup.Send(b.wake) }
 
-// signaled returns the channel on which the dispatcher waits.
-func (b *inbox) signaled() <-chan struct{} { return b.wake }
+// Signaled returns the channel on which the dispatcher waits.
+func (b *Inbox) Signaled() <-chan struct{} { return b.wake }
 
-// isChanging reports whether a change to a subscription is visible, and its notification has not arrived yet.
-func (b *inbox) isChanging() bool { return b.changing.Load() }
+// IsChanging reports whether a change to a subscription is visible, and its notification has not arrived yet.
+func (b *Inbox) IsChanging() bool { return b.changing.Load() }
 
-// isEmpty reports whether there is no message to take.
-func (b *inbox) isEmpty() bool {
+// IsEmpty reports whether there is no message to take.
+func (b *Inbox) IsEmpty() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.notes) == 0
