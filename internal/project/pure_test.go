@@ -110,9 +110,9 @@ func TestImpureCodeIsFound(t *testing.T) {
 		"log/bad_interface.go":             clock + "type xClock struct{}; func (xClock) XTick() { time.Sleep(1) }",
 		"log/x_unreached.go":               clock + "func XUnreached() { time.Sleep(1) }",
 	}
-	// The rules reach every inner package of the engine and the router but the planner of repairs and the router's
-	// leader, whatever a file's name.
-	for _, folder := range []string{"workflows/engine/internal", "router/internal"} {
+	// The rules reach every inner package of core, the engine and the router but the planner of repairs and the
+	// router's leader, whatever a file's name.
+	for _, folder := range []string{"core/internal", "workflows/engine/internal", "router/internal"} {
 		parts, err := os.ReadDir(folder)
 		if err != nil {
 			t.Fatal(err)
