@@ -105,22 +105,23 @@ func (o *Operation[T]) Audits(describe func(T) Act) *Operation[T] {
 // feature.FullAudit, or if the caller is anonymous. Call it only if the operation changes something, because programs
 // send the same definitions each time they start.
 //
-// The destinations are the addresses to which the object sends events. The audit event has only their hosts, because
-// the other parts of a URL may be secret.
+// The destinations are the addresses to which the object sends events. The audit event has only their hostnames,
+// because the other parts of a URL may be secret.
 func (t *Tx) AuditAct(act Act, destinations ...string) error {
 	if t.Feature() < feature.FullAudit || t.Principal() == "" {
 		return nil
 	}
-	var hosts []string
+	var hostnames []string
 	for _, address := range destinations {
-		hosts = append(hosts, hostOf(address))
+		hostnames = append(hostnames, hostnameOf(address))
 	}
 	var data jsonwrite.Object
-	return t.Audit(actTypePrefix+act.Done, data.String(act.Kind, act.Name).Texts("hosts", hosts).Done())
+	return t.Audit(actTypePrefix+act.Done, data.String(act.Kind, act.Name).Texts("hosts", hostnames).Done())
 }
 
-// hostOf returns the host and port of an address. It avoids net/url, whose results change between versions of Go.
-func hostOf(address string) string {
+// hostnameOf returns the hostname and port of an address. It avoids net/url, whose results change between versions of
+// Go.
+func hostnameOf(address string) string {
 	if _, rest, hasScheme := strings.Cut(address, "://"); hasScheme {
 		address = rest
 	}
