@@ -36,7 +36,7 @@ func markAdvanceError(id []byte, err error) error {
 }
 
 func (x *execution) advanceRun(o runop.Advance) ([]byte, error) {
-	r, err := x.find(o.Target)
+	r, err := x.runs.find(o.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (x *execution) advanceRun(o runop.Advance) ([]byte, error) {
 	}
 	x.noteEndedRequests(r)
 	if len(o.Carry) > 0 {
-		if err := x.carry(r, o.Carry, o.CarryFrom); err != nil {
+		if err := x.carrier().carry(r, o.Carry, o.CarryFrom); err != nil {
 			return nil, err
 		}
 	}
@@ -102,7 +102,7 @@ func (x *execution) advanceBy(r *rows.Run, o *runop.Record) error {
 	if err := checkHistoryRoom(x.tx, r, o); err != nil {
 		return err
 	}
-	if err := x.recordWith(r, string(o.Kind), o.Time, dataOf(o), callsAttribute(o)); err != nil {
+	if err := recordWith(x.tx, r, string(o.Kind), o.Time, dataOf(o), callsAttribute(o)); err != nil {
 		return err
 	}
 	if err := cmp.Or(x.noteStep(r, o), x.noteRequest(r, string(o.Kind), o.Data)); err != nil {
@@ -160,7 +160,7 @@ func (x *execution) consume(r *rows.Run, o *runop.Record) error {
 	if err := x.noteRequest(r, string(e.Kind), e.Data); err != nil {
 		return err
 	}
-	return x.recordAs(actorOf(x.tx, &e), r, string(e.Kind), e.Time, e.Data, callsAttribute(o))
+	return recordAs(x.tx, actorOf(x.tx, &e), r, string(e.Kind), e.Time, e.Data, callsAttribute(o))
 }
 
 // do executes the command, such as "set a timer", that a worker has sent with a new history event.

@@ -27,8 +27,8 @@ import (
 const maxAnsweredRanges = 200
 
 // answerChanges executes answer_changes. If the workflow has too many answers, it forgets the oldest.
-func (x *execution) answerChanges(o runop.Answers) ([]byte, error) {
-	tx := x.tx
+func (aw answerWaker) answerChanges(o runop.Answers) ([]byte, error) {
+	tx := aw.tx
 	d, err := definitions.ResolveVersion(tx, &runop.Start{Type: o.Type})
 	if err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func (x *execution) answerChanges(o runop.Answers) ([]byte, error) {
 			continue
 		}
 		answers = append(answers, a)
-		if err := x.wakeAnswered(o.Type, given.Name); err != nil {
+		if err := aw.wakeAnswered(o.Type, given.Name); err != nil {
 			return nil, err
 		}
 	}
@@ -78,12 +78,12 @@ func (x *execution) block(r *rows.Run, reason, details []byte) error {
 			return x.recordAnswers(r, answered)
 		}
 	}
-	err = x.setPaused(r, run.KindPaused, true, reason, details)
+	err = x.pauser().setPaused(r, run.KindPaused, true, reason, details)
 	r.Set(rows.FlagBlocked, true)
 	if err != nil || !r.Marked(rows.MarkRules7) {
 		return err
 	}
-	return x.freePermits(r, reason)
+	return x.pauser().freePermits(r, reason)
 }
 
 // changedCalls returns the calls about which the details of a pause ask.
@@ -105,7 +105,7 @@ func changedCalls(details []byte) (calls []changes.Call) {
 }
 
 func (x *execution) recordAnswers(r *rows.Run, answered changes.Answered) error {
-	if err := x.record(r, run.KindChangesAnswered, rows.Now(x.tx), answered.Encode()); err != nil {
+	if err := record(x.tx, r, run.KindChangesAnswered, rows.Now(x.tx), answered.Encode()); err != nil {
 		return err
 	}
 	// A worker looks for answers only at the start of each range.
@@ -136,7 +136,7 @@ func (x *execution) dropCall(r *rows.Run, seq uint64) error {
 	if err != nil {
 		return err
 	}
-	child, _, err := x.openChild(r, seq)
+	child, _, err := x.runs.openChild(r, seq)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 
 // cancel executes the operation cancel_run.
 func (x *execution) cancel(o runop.WithNote) ([]byte, error) {
-	r, err := x.running(o.Target)
+	r, err := x.runs.running(o.Target)
 	if err != nil {
 		return nil, err
 	}

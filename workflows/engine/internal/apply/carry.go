@@ -26,28 +26,36 @@ const (
 	maxVoidedBytes = 4 << 20
 )
 
+// carrier sends inbox entries ahead to a future run, and deletes those that no run takes.
+type carrier struct {
+	tx     *core.Tx
+	timers *runtimers.Timers
+}
+
+func (x *execution) carrier() carrier { return carrier{x.tx, &x.timers} }
+
 // carry stores a batch of signals for the future run that will replace r (continue-as-new). The worker says how many
 // signals it has sent in earlier batches (from). If that number is 0, any earlier signals are discarded.
-func (x *execution) carry(r *rows.Run, signals []runop.Signal, from uint64) error {
-	c, err := rows.CarryOf(x.tx, r)
+func (cr carrier) carry(r *rows.Run, signals []runop.Signal, from uint64) error {
+	c, err := rows.CarryOf(cr.tx, r)
 	switch {
 	case err != nil:
 		return err
 	case r.Status != rows.StatusRunning:
 		return event.Errorf(event.CodeInvalid, "carry: run %s ends in the same advance", r.Name())
 	case from == 0:
-		x.void(c)
-		c = rows.Carry{Heir: x.tx.Incarnation()}
+		cr.void(c)
+		c = rows.Carry{Heir: cr.tx.Incarnation()}
 	case from != c.Signals:
 		return event.Errorf(event.CodeInvalid, "carry_from: %d signals of run %s went ahead, not %d", c.Signals, r.Name(), from)
 	}
 	for i := range signals {
-		e := rows.Entry{Mail: true, Carried: true, Time: rows.Now(x.tx), Kind: []byte(run.KindSignal), Data: runop.SignalData(&signals[i])}
+		e := rows.Entry{Mail: true, Carried: true, Time: rows.Now(cr.tx), Kind: []byte(run.KindSignal), Data: runop.SignalData(&signals[i])}
 		c.Signals++
 		c.Bytes += uint64(len(e.Data))
-		x.tx.Put(rows.PairKey(rows.KindEntry, c.Heir, c.Signals), e.Append(nil))
+		cr.tx.Put(rows.PairKey(rows.KindEntry, c.Heir, c.Signals), e.Append(nil))
 	}
-	x.tx.Put(rows.NumberKey(rows.KindCarry, r.Number), c.Append(nil))
+	cr.tx.Put(rows.NumberKey(rows.KindCarry, r.Number), c.Append(nil))
 	return nil
 }
 
@@ -61,8 +69,8 @@ func carryTo(tx *core.Tx, next *rows.Run, s *runop.Signal) {
 
 // endCarry returns the count and size of the signals that an ending run has already stored for its successor. The last
 // argument is the count that the worker expects. If it is 0, the stored signals are discarded.
-func (x *execution) endCarry(r *rows.Run, signals uint64) (rows.Carry, error) {
-	c, err := rows.CarryOf(x.tx, r)
+func (cr carrier) endCarry(r *rows.Run, signals uint64) (rows.Carry, error) {
+	c, err := rows.CarryOf(cr.tx, r)
 	if err != nil {
 		return rows.Carry{}, err
 	}
@@ -70,33 +78,33 @@ func (x *execution) endCarry(r *rows.Run, signals uint64) (rows.Carry, error) {
 		return rows.Carry{}, event.Errorf(event.CodeInvalid, "carried: %d signals of run %s went ahead, not %d", c.Signals, r.Name(), signals)
 	}
 	if c.Heir != 0 {
-		x.tx.Delete(rows.NumberKey(rows.KindCarry, r.Number))
+		cr.tx.Delete(rows.NumberKey(rows.KindCarry, r.Number))
 	}
 	if signals == 0 {
-		x.void(c)
+		cr.void(c)
 		c = rows.Carry{}
 	}
 	return c, nil
 }
 
 // void sets a timer that deletes the signals that were stored for a future run, if there are any.
-func (x *execution) void(c rows.Carry) {
+func (cr carrier) void(c rows.Carry) {
 	if c.Heir != 0 {
-		x.timers.Set(rows.Now(x.tx), runtimers.Void, c.Heir, 0)
+		cr.timers.Set(rows.Now(cr.tx), runtimers.Void, c.Heir, 0)
 	}
 }
 
 // removeVoid deletes one batch of the signals that were stored in advance for a run that never started.
-func (x *execution) removeVoid(number uint64) error {
-	keys, more, err := voided(x.tx, number)
+func (cr carrier) removeVoid(number uint64) error {
+	keys, more, err := voided(cr.tx, number)
 	if err != nil {
 		return err
 	}
 	for _, key := range keys {
-		x.tx.Delete(key)
+		cr.tx.Delete(key)
 	}
 	if more {
-		x.timers.Set(rows.Now(x.tx), runtimers.Void, number, 0)
+		cr.timers.Set(rows.Now(cr.tx), runtimers.Void, number, 0)
 	}
 	return nil
 }

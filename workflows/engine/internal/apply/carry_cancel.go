@@ -40,13 +40,13 @@ func (x *execution) carryCancel(r, next *rows.Run) error {
 }
 
 // carryPause passes a person's pause from run r to the new run that continues r.
-func (x *execution) carryPause(r, next *rows.Run) error {
-	if x.tx.Feature() < feature.CancelChains {
+func (ps pauser) carryPause(r, next *rows.Run) error {
+	if ps.tx.Feature() < feature.CancelChains {
 		return nil
 	}
-	d, err := rows.ReadDetails(x.tx, r.Number)
+	d, err := rows.ReadDetails(ps.tx, r.Number)
 	if err != nil {
 		return err
 	}
-	return cmp.Or(keepActor(x.tx, next, pausedBy, d.PausedBy), x.setPausedAs(d.PausedBy, next, run.KindPaused, true, d.Note, nil))
+	return cmp.Or(keepActor(ps.tx, next, pausedBy, d.PausedBy), ps.setPausedAs(d.PausedBy, next, run.KindPaused, true, d.Note, nil))
 }

@@ -36,10 +36,10 @@ func (x *execution) Chain(first uint64) (*rows.Run, error) {
 	if last == 0 {
 		last = first
 	}
-	r, err := x.Run(last)
+	r, err := x.runs.Run(last)
 	// Older releases did not store which run is the last, so follow the Next fields to any later runs.
 	for err == nil && r != nil && r.Next != 0 {
-		r, err = x.Run(r.Next)
+		r, err = x.runs.Run(r.Next)
 	}
 	return r, err
 }

@@ -61,17 +61,17 @@ func (x *execution) startChild(r *rows.Run, c runop.StartChild, replaces *rows.R
 
 // madeBeforeReset reports whether the parent started this child before the parent was reset. If the parent's code
 // starts such a child again, the new child replaces the old child.
-func (x *execution) madeBeforeReset(child, parent *rows.Run) (bool, error) {
+func (cache *runCache) madeBeforeReset(child, parent *rows.Run) (bool, error) {
 	if child.Parent == 0 || child.Parent == parent.Number {
 		return false, nil
 	}
 	// A reset keeps a run's first event, so that event's position (Pin) identifies the parent across resets. The child
 	// has its own copy of the position (Root), because the original parent may have been deleted.
-	d, err := rows.ReadDetails(x.tx, child.Number)
+	d, err := rows.ReadDetails(cache.tx, child.Number)
 	if err != nil || d.Root != 0 {
 		return d.Root == parent.Pin, err
 	}
-	before, err := x.Run(child.Parent) // Older releases did not store Root.
+	before, err := cache.Run(child.Parent) // Older releases did not store Root.
 	if before == nil || err != nil {
 		return false, err
 	}
@@ -90,7 +90,7 @@ func (x *execution) cancelChild(r *rows.Run, c runop.CancelChild) error {
 			return err
 		}
 	}
-	child, _, err := x.openChild(r, c.Seq)
+	child, _, err := x.runs.openChild(r, c.Seq)
 	if child == nil || err != nil {
 		return err
 	}
@@ -98,8 +98,8 @@ func (x *execution) cancelChild(r *rows.Run, c runop.CancelChild) error {
 }
 
 // openChild returns a run's child with a sequence number, and its close policy. The child is nil if it has ended.
-func (x *execution) openChild(r *rows.Run, seq uint64) (child *rows.Run, onClose uint64, err error) {
-	row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, seq))
+func (cache *runCache) openChild(r *rows.Run, seq uint64) (child *rows.Run, onClose uint64, err error) {
+	row, err := cache.tx.Get(rows.PairKey(rows.KindChild, r.Number, seq))
 	if row == nil || err != nil {
 		return nil, 0, err
 	}
@@ -107,7 +107,7 @@ func (x *execution) openChild(r *rows.Run, seq uint64) (child *rows.Run, onClose
 	if err != nil {
 		return nil, 0, err
 	}
-	child, err = x.Run(number)
+	child, err = cache.Run(number)
 	if err != nil || child == nil || child.Status != rows.StatusRunning {
 		return nil, 0, err
 	}
@@ -133,7 +133,7 @@ func (x *execution) tellParent(r *rows.Run, o rows.Outcome, next *rows.Run) erro
 		x.tx.Put(key, rows.Pair(next.Number, onClose))
 		return nil
 	}
-	parent, err := x.Run(r.Parent)
+	parent, err := x.runs.Run(r.Parent)
 	if err != nil || parent == nil || parent.Status != rows.StatusRunning {
 		return err
 	}
@@ -173,7 +173,7 @@ func (x *execution) closeChildren(number uint64) error {
 			return err
 		}
 		x.tx.Delete(key)
-		r, err := x.Run(child)
+		r, err := x.runs.Run(child)
 		if err != nil {
 			return err
 		}
@@ -182,14 +182,14 @@ func (x *execution) closeChildren(number uint64) error {
 		}
 		spent += 1 + r.Open + r.Mail + r.Unreceived + (r.MailBytes+r.UnreceivedBytes)>>12
 		if onClose == runop.CloseTerminate && r.Is(rows.FlagCanceling) && x.tx.Feature() >= feature.RetryContinues {
-			if parent, err := x.Run(number); err != nil {
+			if parent, err := x.runs.Run(number); err != nil {
 				return err
 			} else if parent != nil && parent.Status == rows.StatusTerminated && parent.Next != 0 {
 				continue // The parent's reset must not interrupt the child's cleanup.
 			}
 		}
 		if onClose == runop.CloseDefault {
-			if onClose, err = x.defaultPolicy(number); err != nil {
+			if onClose, err = x.runs.defaultPolicy(number); err != nil {
 				return err
 			}
 		}
@@ -215,11 +215,11 @@ func (x *execution) terminateIfDue(child, successor *rows.Run) error {
 	if x.tx.Feature() < feature.SuccessorTakesChildID || child.Status != rows.StatusRunning || child.Parent == 0 {
 		return nil
 	}
-	parent, err := x.Run(child.Parent)
+	parent, err := x.runs.Run(child.Parent)
 	if parent == nil || err != nil || parent.Status != rows.StatusContinued || parent.First != successor.First {
 		return err
 	}
-	open, onClose, err := x.openChild(parent, child.Seq)
+	open, onClose, err := x.runs.openChild(parent, child.Seq)
 	if open != child || onClose != runop.CloseTerminate || err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func (x *execution) terminateIfDue(child, successor *rows.Run) error {
 // Below feature.UnfinishedStays, a worker may begin a run's first steps before its first commit. If the parent has the
 // defaults of 0.7, such a child is listed with an open call that has no name.
 func (x *execution) terminateForParent(number uint64, child *rows.Run) error {
-	parent, err := x.Run(number)
+	parent, err := x.runs.Run(number)
 	if err != nil {
 		return err
 	}
@@ -244,8 +244,8 @@ func (x *execution) terminateForParent(number uint64, child *rows.Run) error {
 
 // defaultPolicy returns the close policy that CloseDefault stands for, given the number of the ended parent. A reset
 // also terminates the parent, but gives it a successor.
-func (x *execution) defaultPolicy(number uint64) (uint64, error) {
-	parent, err := x.Run(number)
+func (cache *runCache) defaultPolicy(number uint64) (uint64, error) {
+	parent, err := cache.Run(number)
 	if parent != nil && parent.Status == rows.StatusTerminated && parent.Next == 0 {
 		return runop.CloseTerminate, err
 	}

@@ -42,7 +42,7 @@ func (x *execution) askChild(r *rows.Run, command []byte, afresh bool) error {
 			return err
 		}
 	}
-	earlier, err := x.earlierChild(r, &c)
+	earlier, err := x.runs.earlierChild(r, &c)
 	switch {
 	case err != nil:
 		return err
@@ -63,32 +63,32 @@ func (x *execution) askChild(r *rows.Run, command []byte, afresh bool) error {
 	if afresh {
 		cause = afreshInRetry
 	}
-	if err := x.startAfter(earlier, r, c.Seq, cause, command); err != nil {
+	if err := startAfter(x.tx, earlier, r, c.Seq, cause, command); err != nil {
 		return err
 	}
 	return x.cancelRun(earlier, []byte(history.ParentReset))
 }
 
 // startAfter stores the start of r's child, which startNextChild executes when the earlier child has ended.
-func (x *execution) startAfter(earlier, r *rows.Run, seq uint64, cause byte, command []byte) error {
+func startAfter(tx *core.Tx, earlier, r *rows.Run, seq uint64, cause byte, command []byte) error {
 	if err := r.Opens(); err != nil {
 		return err
 	}
 	r.Marks |= rows.MarkRetried
-	x.tx.Put(rows.PairKey(rows.KindNextChild, r.Number, seq), append([]byte{cause}, command...))
-	return adopt(x.tx, r, seq, earlier, runop.CloseCancel)
+	tx.Put(rows.PairKey(rows.KindNextChild, r.Number, seq), append([]byte{cause}, command...))
+	return adopt(tx, r, seq, earlier, runop.CloseCancel)
 }
 
 // startOrWaitForID starts a child, unless the child must first wait for its id.
 func (x *execution) startOrWaitForID(r *rows.Run, c runop.StartChild, command []byte) error {
-	ending, err := x.endingChild(r, &c)
+	ending, err := x.runs.endingChild(r, &c)
 	if err != nil {
 		return err
 	}
 	if ending == nil {
 		return x.startChild(r, c, nil)
 	}
-	if err := x.startAfter(ending, r, c.Seq, afterContinue, command); err != nil {
+	if err := startAfter(x.tx, ending, r, c.Seq, afterContinue, command); err != nil {
 		return err
 	}
 	return x.cancelRun(ending, []byte(history.ParentEnded))
@@ -96,27 +96,27 @@ func (x *execution) startOrWaitForID(r *rows.Run, c runop.StartChild, command []
 
 // endingChild finds the child for whose id the new child c waits. A predecessor of r has started that child, and it is
 // canceled or about to be canceled. The result is nil if there is no such child.
-func (x *execution) endingChild(r *rows.Run, c *runop.StartChild) (*rows.Run, error) {
+func (cache *runCache) endingChild(r *rows.Run, c *runop.StartChild) (*rows.Run, error) {
 	if !c.WaitForID || r.First == r.Number {
 		return nil, nil
 	}
-	last, err := rows.LatestRun(x.tx, c.Start.ID)
+	last, err := rows.LatestRun(cache.tx, c.Start.ID)
 	if last == 0 || err != nil {
 		return nil, err
 	}
-	child, err := x.Run(last)
+	child, err := cache.Run(last)
 	if child == nil || child.Status != rows.StatusRunning || child.Parent < r.First || child.Parent == r.Number && child.Seq != 0 {
 		return nil, err
 	}
 	// Retention may have deleted the child's parent, so compare the parent's name.
-	d, err := rows.ReadDetails(x.tx, child.Number)
+	d, err := rows.ReadDetails(cache.tx, child.Number)
 	if err != nil || string(d.Parent) != fmt.Sprintf("%s/%d", r.ID, child.Parent) {
 		return nil, err
 	}
-	if taken, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); taken != nil || err != nil {
+	if taken, err := cache.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); taken != nil || err != nil {
 		return nil, err // startChild refuses the duplicate sequence number.
 	}
-	row, err := x.tx.Get(rows.PairKey(rows.KindChild, child.Parent, child.Seq))
+	row, err := cache.tx.Get(rows.PairKey(rows.KindChild, child.Parent, child.Seq))
 	if child.Is(rows.FlagCanceling) || row != nil && runop.CancelsOnClose(rows.LastNumber(row)) {
 		return child, err
 	}
@@ -125,22 +125,22 @@ func (x *execution) endingChild(r *rows.Run, c *runop.StartChild) (*rows.Run, er
 
 // earlierChild finds the old child that still has the run id of the new child c. The parent r started the old child
 // before r was reset or retried. The result is nil if there is no such child, or if it is about to be terminated.
-func (x *execution) earlierChild(r *rows.Run, c *runop.StartChild) (*rows.Run, error) {
-	last, err := rows.LatestRun(x.tx, c.Start.ID)
+func (cache *runCache) earlierChild(r *rows.Run, c *runop.StartChild) (*rows.Run, error) {
+	last, err := rows.LatestRun(cache.tx, c.Start.ID)
 	if last == 0 || err != nil {
 		return nil, err
 	}
-	child, err := x.Run(last)
+	child, err := cache.Run(last)
 	if child == nil || err != nil {
 		return nil, err
 	}
-	if made, err := x.madeBeforeReset(child, r); !made || err != nil {
+	if made, err := cache.madeBeforeReset(child, r); !made || err != nil {
 		return nil, err
 	}
-	if taken, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); taken != nil || err != nil {
+	if taken, err := cache.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); taken != nil || err != nil {
 		return nil, err // startChild refuses the duplicate sequence number.
 	}
-	row, err := x.tx.Get(rows.PairKey(rows.KindChild, child.Parent, child.Seq))
+	row, err := cache.tx.Get(rows.PairKey(rows.KindChild, child.Parent, child.Seq))
 	if row != nil && rows.LastNumber(row) == runop.CloseTerminate && child.Status == rows.StatusRunning && !child.Is(rows.FlagCanceling) {
 		return nil, err
 	}
@@ -157,7 +157,7 @@ func (x *execution) cancelNextChild(r *rows.Run, c runop.CancelChild) error {
 	if !isOtherWork || err != nil {
 		return err
 	}
-	old, _, err := x.openChild(r, c.Seq)
+	old, _, err := x.runs.openChild(r, c.Seq)
 	if old == nil || err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ func (x *execution) cancelIdle(actor string, r *rows.Run, reason []byte) error {
 	if err := keepActor(x.tx, r, canceledBy, actor); err != nil {
 		return err
 	}
-	if err := x.recordAs(actor, r, run.KindCanceled, rows.Now(x.tx), data.JSON("error", why).Done(), nil); err != nil {
+	if err := recordAs(x.tx, actor, r, run.KindCanceled, rows.Now(x.tx), data.JSON("error", why).Done(), nil); err != nil {
 		return err
 	}
 	return x.end(r, runop.EndRun{Status: rows.StatusCanceled, Outcome: rows.Outcome{Failure: why}})

@@ -39,7 +39,7 @@ func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 	if failed && r.Marked(rows.MarkOverdue) {
 		return x.endOverdue(r, c, o)
 	}
-	if err := x.record(r, string(o.Kind), o.Time, dataOf(o)); err != nil {
+	if err := record(x.tx, r, string(o.Kind), o.Time, dataOf(o)); err != nil {
 		return err
 	}
 	failures.NoteCompensated(x.tx, r, c.Status, o.Data)
@@ -60,16 +60,16 @@ func stopped(s rows.Status, reason string) runop.EndRun {
 func (x *execution) end(r *rows.Run, c runop.EndRun) error {
 	r.Dirty = true
 	if c.Kind != "" {
-		if err := x.record(r, c.Kind, rows.Now(x.tx), history.NoteData([]byte(c.Reason), nil)); err != nil {
+		if err := record(x.tx, r, c.Kind, rows.Now(x.tx), history.NoteData([]byte(c.Reason), nil)); err != nil {
 			return err
 		}
 	}
 	if c.Status != rows.StatusContinued && !c.Reset {
-		if err := cmp.Or(x.nameUnread(r), unread.ReportDroppedSignals(x.tx, r, c.Status)); err != nil {
+		if err := cmp.Or(nameUnread(x.tx, r), unread.ReportDroppedSignals(x.tx, r, c.Status)); err != nil {
 			return err
 		}
 	}
-	ahead, err := x.endCarry(r, c.Carried)
+	ahead, err := x.carrier().endCarry(r, c.Carried)
 	if err != nil {
 		return err
 	}
@@ -117,14 +117,14 @@ func (x *execution) end(r *rows.Run, c runop.EndRun) error {
 	if err := x.passUnread(r, next); err != nil {
 		return err
 	}
-	if err := x.keepEnded(r); err != nil || next == nil {
+	if err := x.forgetter().keepEnded(r); err != nil || next == nil {
 		return err
 	}
 	if err := x.carryDeadline(next, deadline); err != nil || next.Status != rows.StatusRunning {
 		return err
 	}
 	if paused {
-		if err := x.carryPause(r, next); err != nil {
+		if err := x.pauser().carryPause(r, next); err != nil {
 			return err
 		}
 	}
@@ -213,7 +213,7 @@ func (x *execution) continueAs(r *rows.Run, c runop.EndRun, ahead rows.Carry, mo
 // clear cancels the open work of an ending run, and answers its open updates. If the run continues as new, clear
 // returns the unconsumed signals, updates and cancels for the next run.
 func (x *execution) clear(r *rows.Run, continues bool) (moved []rows.Entry, err error) {
-	if moved, err = x.clearInbox(r, continues); err != nil {
+	if moved, err = clearInbox(x.tx, r, continues); err != nil {
 		return nil, err
 	}
 	if r.Is(rows.FlagUpdated) {
@@ -258,8 +258,8 @@ func (x *execution) clear(r *rows.Run, continues bool) (moved []rows.Entry, err 
 // clearInbox removes the pending inputs (the inbox) of an ending run, and returns the inputs that pass to its
 // successor. It records the other signals and updates in the history as "unhandled" events. It does the same with
 // results that a later retry of the run would need.
-func (x *execution) clearInbox(r *rows.Run, continues bool) (moved []rows.Entry, err error) {
-	deferred, err := deferredUpdates(x.tx, r)
+func clearInbox(tx *core.Tx, r *rows.Run, continues bool) (moved []rows.Entry, err error) {
+	deferred, err := deferredUpdates(tx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -270,22 +270,22 @@ func (x *execution) clearInbox(r *rows.Run, continues bool) (moved []rows.Entry,
 		} else {
 			key = r.ReadNext()
 		}
-		e, err := rows.ReadEntry(x.tx, key)
+		e, err := rows.ReadEntry(tx, key)
 		if err != nil {
 			return nil, err
 		}
-		rows.RemoveEntry(x.tx, r, key, &e)
-		if err := failures.CountUnreadFailure(x.tx, r, &e); err != nil {
+		rows.RemoveEntry(tx, r, key, &e)
+		if err := failures.CountUnreadFailure(tx, r, &e); err != nil {
 			return nil, err
 		}
 		if kind := string(e.Kind); continues && (e.Mail && kind != run.KindStepResolved || kind == run.KindCancelRequested) {
 			moved = append(moved, e)
 			continue
 		}
-		if e.Mail || retryNeeds(x.tx, &e) {
+		if e.Mail || retryNeeds(tx, &e) {
 			var data jsonwrite.Object
 			data.Text("kind", e.Kind).JSON("data", e.Data)
-			if err := x.record(r, run.KindUnhandled, e.Time, data.Done()); err != nil {
+			if err := record(tx, r, run.KindUnhandled, e.Time, data.Done()); err != nil {
 				return nil, err
 			}
 		}
@@ -345,7 +345,7 @@ func updateID(e *rows.Entry) ([]byte, bool) {
 
 // terminate executes the operation terminate_run.
 func (x *execution) terminate(o runop.WithNote) ([]byte, error) {
-	r, err := x.running(o.Target)
+	r, err := x.runs.running(o.Target)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 // dismiss executes dismiss_run, by which a person marks a run's failure as dealt with. The history of an ended run
 // takes no more events, so the person's name is stored in the run's Details.Note.
 func (x *execution) dismiss(o runop.WithNote) ([]byte, error) {
-	r, err := x.find(o.Target)
+	r, err := x.runs.find(o.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -43,15 +43,15 @@ func (x *execution) dismiss(o runop.WithNote) ([]byte, error) {
 // supersede decides what happens to the failure of an earlier run (last) when a new run takes its id. If the new run
 // repeats the failed work (resolves), the failure is marked as resolved. Otherwise it stays in the list of failures
 // that need attention.
-func (x *execution) supersede(last uint64, resolves bool) error {
-	if x.tx.Feature() < feature.KeepFailures {
+func (cache *runCache) supersede(last uint64, resolves bool) error {
+	if cache.tx.Feature() < feature.KeepFailures {
 		return nil
 	}
-	r, err := x.Run(last)
+	r, err := cache.Run(last)
 	if r == nil || err != nil {
 		return err
 	}
-	if counts, err := failures.ErrorCounts(x.tx.Get, r); !counts || err != nil {
+	if counts, err := failures.ErrorCounts(cache.tx.Get, r); !counts || err != nil {
 		return err
 	}
 	r.Dirty = true
@@ -64,9 +64,9 @@ func (x *execution) supersede(last uint64, resolves bool) error {
 
 // forgetByRetention deletes an ended run. If nobody has dealt with the run's failure, it adds one to the workflow's
 // count of deleted failures, so that the failure does not vanish unnoticed.
-func (x *execution) forgetByRetention(r *rows.Run) error {
-	if x.m.Expired != nil {
-		row, err := x.tx.Get(rows.NumberKey(rows.KindOutcome, r.Number))
+func (fg forgetter) forgetByRetention(r *rows.Run) error {
+	if fg.expired != nil {
+		row, err := fg.tx.Get(rows.NumberKey(rows.KindOutcome, r.Number))
 		if err != nil {
 			return err
 		}
@@ -74,22 +74,22 @@ func (x *execution) forgetByRetention(r *rows.Run) error {
 		if err != nil {
 			return err
 		}
-		x.m.Expired(r, outcome)
+		fg.expired(r, outcome)
 	}
-	if x.tx.Feature() < feature.KeepFailures {
-		return x.forget(r)
+	if fg.tx.Feature() < feature.KeepFailures {
+		return fg.forget(r)
 	}
-	state, err := failures.EndedState(x.tx.Get, r)
+	state, err := failures.EndedState(fg.tx.Get, r)
 	if err != nil {
 		return err
 	}
 	if state != "" {
 		key := rows.NameKey(rows.KindForgotten, r.Type)
-		runs, _, err := failures.ParseForgotten(x.tx.Get(key))
+		runs, _, err := failures.ParseForgotten(fg.tx.Get(key))
 		if err != nil {
 			return err
 		}
-		x.tx.Put(key, rows.Pair(runs+1, uint64(x.tx.Stamp())))
+		fg.tx.Put(key, rows.Pair(runs+1, uint64(fg.tx.Stamp())))
 	}
-	return x.forget(r)
+	return fg.forget(r)
 }

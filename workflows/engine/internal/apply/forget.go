@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows/engine/internal/calls"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
@@ -21,37 +22,50 @@ import (
 
 // This file deletes ended runs when their retention is over. The code calls this "forgetting" a run.
 
+// forgetter keeps ended runs for their time, and then deletes them.
+type forgetter struct {
+	tx      *core.Tx
+	runs    *runCache
+	timers  *runtimers.Timers
+	calls   *calls.Table
+	expired func(*rows.Run, rows.Outcome) // see Machine.Expired
+}
+
+func (x *execution) forgetter() forgetter {
+	return forgetter{x.tx, &x.runs, &x.timers, &x.calls, x.m.Expired}
+}
+
 // keepEnded starts the retention period of an ended run, and enforces the workflow's limit on ended runs.
-func (x *execution) keepEnded(r *rows.Run) error {
-	d, _, err := definitions.Read(x.tx, r.Type)
+func (fg forgetter) keepEnded(r *rows.Run) error {
+	d, _, err := definitions.Read(fg.tx, r.Type)
 	if err != nil {
 		return err
 	}
-	x.timers.SetOwn(r, d.Keep(), runtimers.Forget)
-	x.tx.Put(rows.EndedKey(r), []byte{rows.Version})
-	n, err := endedCount(x.tx, r.Type)
+	fg.timers.SetOwn(r, d.Keep(), runtimers.Forget)
+	fg.tx.Put(rows.EndedKey(r), []byte{rows.Version})
+	n, err := endedCount(fg.tx, r.Type)
 	if err != nil {
 		return err
 	}
 	n++
-	putEndedCount(x.tx, r.Type, n)
+	putEndedCount(fg.tx, r.Type, n)
 	// Delete up to 10 old runs for each run that ends, so that a lowered limit is reached.
 	for range 10 {
 		if d.RetentionCount == 0 || n <= d.RetentionCount {
 			break
 		}
-		oldest, err := rows.KeysIn(x.tx, rows.NameKey(rows.KindEnded, append(rows.Clone(r.Type), 0)), rows.TextEnd(rows.KindEnded, r.Type), 1)
+		oldest, err := rows.KeysIn(fg.tx, rows.NameKey(rows.KindEnded, append(rows.Clone(r.Type), 0)), rows.TextEnd(rows.KindEnded, r.Type), 1)
 		if err != nil || len(oldest) == 0 || rows.LastNumber(oldest[0]) == r.Number {
 			return err
 		}
-		old, err := x.Run(rows.LastNumber(oldest[0]))
+		old, err := fg.runs.Run(rows.LastNumber(oldest[0]))
 		if err != nil {
 			return err
 		}
 		if old == nil {
 			return fmt.Errorf("%w: there is no run %d, which has ended", rows.ErrCorrupt, rows.LastNumber(oldest[0]))
 		}
-		if err := x.forgetByRetention(old); err != nil {
+		if err := fg.forgetByRetention(old); err != nil {
 			return err
 		}
 		n--
@@ -60,58 +74,58 @@ func (x *execution) keepEnded(r *rows.Run) error {
 }
 
 // deleteOp executes the operation delete_run.
-func (x *execution) deleteOp(o runop.WithNote) ([]byte, error) {
-	r, err := x.find(o.Target)
+func (fg forgetter) deleteOp(o runop.WithNote) ([]byte, error) {
+	r, err := fg.runs.find(o.Target)
 	if err != nil {
 		return nil, err
 	}
 	if r.Status == rows.StatusRunning {
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s has not ended: terminate it first", r.Name())
 	}
-	return changed(r), x.forget(r)
+	return changed(r), fg.forget(r)
 }
 
 // expire deletes a run whose retention period is over. If the retention was raised after the run ended, it sets
 // the timer again instead.
-func (x *execution) expire(r *rows.Run) error {
+func (fg forgetter) expire(r *rows.Run) error {
 	if r == nil {
 		return fmt.Errorf("%w: a run is to be forgotten that there is not", rows.ErrCorrupt)
 	}
-	x.timers.OwnFired(r)
-	if x.tx.Feature() >= feature.KeepFailures {
-		d, _, err := definitions.Read(x.tx, r.Type)
+	fg.timers.OwnFired(r)
+	if fg.tx.Feature() >= feature.KeepFailures {
+		d, _, err := definitions.Read(fg.tx, r.Type)
 		if err != nil {
 			return err
 		}
-		if until := rows.Later(r.Ended, d.Keep()); until > max(x.tx.Stamp(), rows.Now(x.tx)) {
-			x.timers.SetOwn(r, until-rows.Now(x.tx), runtimers.Forget)
+		if until := rows.Later(r.Ended, d.Keep()); until > max(fg.tx.Stamp(), rows.Now(fg.tx)) {
+			fg.timers.SetOwn(r, until-rows.Now(fg.tx), runtimers.Forget)
 			return nil
 		}
 	}
-	return x.forgetByRetention(r)
+	return fg.forgetByRetention(r)
 }
 
 // forget deletes the rows of an ended run. The history stays in the journal, but this run no longer protects it from
 // retention.
-func (x *execution) forget(r *rows.Run) error {
-	if err := x.timers.CancelOwn(r); err != nil {
+func (fg forgetter) forget(r *rows.Run) error {
+	if err := fg.timers.CancelOwn(r); err != nil {
 		return err
 	}
-	if err := x.calls.Release(r); err != nil {
+	if err := fg.calls.Release(r); err != nil {
 		return err
 	}
-	if err := cmp.Or(unread.Forget(x.tx, r), waits.ForgetBacklog(x.tx, r), failures.ForgetCompensated(x.tx, r)); err != nil {
+	if err := cmp.Or(unread.Forget(fg.tx, r), waits.ForgetBacklog(fg.tx, r), failures.ForgetCompensated(fg.tx, r)); err != nil {
 		return err
 	}
 	lo, hi := rows.PairsOf(rows.KindUpdate, r.Number)
 	for r.Is(rows.FlagUpdated) {
-		keys, err := rows.KeysIn(x.tx, lo, hi, limits.MaxClosed)
+		keys, err := rows.KeysIn(fg.tx, lo, hi, limits.MaxClosed)
 		if err != nil {
 			return err
 		}
 		for _, key := range keys {
-			x.tx.Delete(key)
-			if err := forgetAnswered(x.tx, r, key[len(lo):]); err != nil {
+			fg.tx.Delete(key)
+			if err := forgetAnswered(fg.tx, r, key[len(lo):]); err != nil {
 				return err
 			}
 		}
@@ -119,40 +133,40 @@ func (x *execution) forget(r *rows.Run) error {
 			break
 		}
 	}
-	d, err := rows.ReadDetails(x.tx, r.Number)
+	d, err := rows.ReadDetails(fg.tx, r.Number)
 	if err != nil {
 		return err
 	}
-	rows.UnindexRun(x.tx, r, d.Attributes)
-	failures.DropUnfinished(x.tx, r)
-	last, err := rows.LatestRun(x.tx, r.ID)
+	rows.UnindexRun(fg.tx, r, d.Attributes)
+	failures.DropUnfinished(fg.tx, r)
+	last, err := rows.LatestRun(fg.tx, r.ID)
 	if err != nil {
 		return err
 	}
 	if last == r.Number {
-		if err := restorePreviousRun(x.tx, r); err != nil {
+		if err := restorePreviousRun(fg.tx, r); err != nil {
 			return err
 		}
 	} else {
-		x.tx.Delete(rows.TextKey(rows.KindOlder, r.ID, r.Number))
+		fg.tx.Delete(rows.TextKey(rows.KindOlder, r.ID, r.Number))
 	}
-	n, err := endedCount(x.tx, r.Type)
+	n, err := endedCount(fg.tx, r.Type)
 	if err != nil {
 		return err
 	}
 	if n == 0 {
 		return fmt.Errorf("%w: no run of %s has ended", rows.ErrCorrupt, r.Type)
 	}
-	putEndedCount(x.tx, r.Type, n-1)
+	putEndedCount(fg.tx, r.Type, n-1)
 	if r.Marked(rows.MarkOldChain) {
-		x.tx.Delete(rows.NumberKey(rows.KindOldChain, r.Number))
+		fg.tx.Delete(rows.NumberKey(rows.KindOldChain, r.Number))
 	}
-	x.tx.Delete(rows.EndedKey(r))
-	x.tx.Delete(rows.NumberKey(rows.KindDetails, r.Number))
-	x.tx.Delete(rows.NumberKey(rows.KindOutcome, r.Number))
-	x.tx.Delete(rows.NumberKey(rows.KindRun, r.Number))
-	x.tx.Unpin(r.Pin, rows.NumberKey(rows.KindRun, r.Number))
-	x.tx.Note(note.Forgotten{Number: r.Number, Type: string(r.Type), Was: r.Counted})
+	fg.tx.Delete(rows.EndedKey(r))
+	fg.tx.Delete(rows.NumberKey(rows.KindDetails, r.Number))
+	fg.tx.Delete(rows.NumberKey(rows.KindOutcome, r.Number))
+	fg.tx.Delete(rows.NumberKey(rows.KindRun, r.Number))
+	fg.tx.Unpin(r.Pin, rows.NumberKey(rows.KindRun, r.Number))
+	fg.tx.Note(note.Forgotten{Number: r.Number, Type: string(r.Type), Was: r.Counted})
 	r.Dirty = false
 	return nil
 }

@@ -52,7 +52,7 @@ func deliverMail(tx *core.Tx, actor string, r *rows.Run, kind string, data []byt
 
 // signal executes the operation signal_run.
 func (x *execution) signal(o runop.SignalRun) ([]byte, error) {
-	r, err := x.running(o.Target)
+	r, err := x.runs.running(o.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (x *execution) signal(o runop.SignalRun) ([]byte, error) {
 // since the leader noticed that the worker was gone.
 func (x *execution) lose(list []runop.Lost) ([]byte, error) {
 	for _, l := range list {
-		r, err := x.Run(l.Number)
+		r, err := x.runs.Run(l.Number)
 		if err != nil {
 			return nil, err
 		}

@@ -8,13 +8,23 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/queues"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
+// pauser pauses runs, and lets them continue.
+type pauser struct {
+	tx      *core.Tx
+	runs    *runCache
+	permits *queues.Permits
+}
+
+func (x *execution) pauser() pauser { return pauser{x.tx, &x.runs, &x.permits} }
+
 // pause executes the operation pause_run.
-func (x *execution) pause(o runop.Pause) ([]byte, error) {
-	r, err := x.running(o.Target)
+func (ps pauser) pause(o runop.Pause) ([]byte, error) {
+	r, err := ps.runs.running(o.Target)
 	if err != nil || r.Is(rows.FlagPaused) == o.Paused {
 		return changed(r), err
 	}
@@ -24,36 +34,36 @@ func (x *execution) pause(o runop.Pause) ([]byte, error) {
 	}
 	blocked := r.Is(rows.FlagBlocked)
 	if o.Paused {
-		if err := keepActor(x.tx, r, pausedBy, x.tx.Actor()); err != nil {
+		if err := keepActor(ps.tx, r, pausedBy, ps.tx.Actor()); err != nil {
 			return nil, err
 		}
 	}
-	if err := x.setPaused(r, kind, o.Paused, o.Note, nil); err != nil {
+	if err := ps.setPaused(r, kind, o.Paused, o.Note, nil); err != nil {
 		return nil, err
 	}
 	if blocked && !o.Paused {
 		// Tell the worker to retry. Otherwise a failed step that has paused the run would wait for ever.
-		rows.DeliverFrom(x.tx, x.tx.Actor(), r, run.KindRetryRequested, history.NoteData(o.Note, nil))
+		rows.DeliverFrom(ps.tx, ps.tx.Actor(), r, run.KindRetryRequested, history.NoteData(o.Note, nil))
 	}
 	return changed(r), nil
 }
 
-func (x *execution) setPaused(r *rows.Run, kind string, paused bool, reason, details []byte) error {
-	return x.setPausedAs(x.tx.Actor(), r, kind, paused, reason, details)
+func (ps pauser) setPaused(r *rows.Run, kind string, paused bool, reason, details []byte) error {
+	return ps.setPausedAs(ps.tx.Actor(), r, kind, paused, reason, details)
 }
 
-func (x *execution) setPausedAs(actor string, r *rows.Run, kind string, paused bool, reason, details []byte) error {
+func (ps pauser) setPausedAs(actor string, r *rows.Run, kind string, paused bool, reason, details []byte) error {
 	r.Set(rows.FlagPaused, paused)
 	r.Set(rows.FlagBlocked, false)
-	if err := setNote(x.tx, r, reason); err != nil {
+	if err := setNote(ps.tx, r, reason); err != nil {
 		return err
 	}
 	if !paused {
-		if err := cmp.Or(keepActor(x.tx, r, pausedBy, ""), x.permits.ResumeClaims(r)); err != nil {
+		if err := cmp.Or(keepActor(ps.tx, r, pausedBy, ""), ps.permits.ResumeClaims(r)); err != nil {
 			return err
 		}
 	}
-	return x.recordAs(actor, r, kind, rows.Now(x.tx), history.NoteData(reason, details), nil)
+	return recordAs(ps.tx, actor, r, kind, rows.Now(ps.tx), history.NoteData(reason, details), nil)
 }
 
 // stopsSteps has the reasons for a pause after which the worker gives up the run, and interrupts its steps. After any
@@ -63,17 +73,17 @@ var stopsSteps = []string{"divergence", "undecodable history", "invalid signal",
 // freePermits is called when a worker pauses a run. The pause may last for days, so other runs get the permits that
 // this run's steps cannot use. An interrupted step asks its queue again, as it does after the loss of a worker.
 // That costs the step an attempt, so runs with older replay rules keep their permits.
-func (x *execution) freePermits(r *rows.Run, reason []byte) error {
-	holds, err := x.permits.WithdrawGrants(r)
+func (ps pauser) freePermits(r *rows.Run, reason []byte) error {
+	holds, err := ps.permits.WithdrawGrants(r)
 	if err != nil || !holds || !slices.Contains(stopsSteps, string(reason)) {
 		return err
 	}
-	return cmp.Or(deliverLoss(x.tx, r), x.permits.LosePermits(r))
+	return cmp.Or(deliverLoss(ps.tx, r), ps.permits.LosePermits(r))
 }
 
 // retry executes retry_run. It refuses a run that a person has paused, because that run has no failure to retry.
-func (x *execution) retry(o runop.RetryPaused) ([]byte, error) {
-	r, err := x.running(o.Target)
+func (ps pauser) retry(o runop.RetryPaused) ([]byte, error) {
+	r, err := ps.runs.running(o.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -83,11 +93,11 @@ func (x *execution) retry(o runop.RetryPaused) ([]byte, error) {
 	if !r.Is(rows.FlagBlocked) {
 		return nil, r.NeedsResume()
 	}
-	if err := x.setPaused(r, run.KindResumed, false, o.Note, o.Details()); err != nil {
+	if err := ps.setPaused(r, run.KindResumed, false, o.Note, o.Details()); err != nil {
 		return nil, err
 	}
-	rows.DeliverFrom(x.tx, x.tx.Actor(), r, run.KindRetryRequested, history.NoteData(o.Note, nil))
-	return changed(r), auditRisks(x.tx, r, o.Accepted()&run.RiskRepeat) // ending a pause has no other risk
+	rows.DeliverFrom(ps.tx, ps.tx.Actor(), r, run.KindRetryRequested, history.NoteData(o.Note, nil))
+	return changed(r), auditRisks(ps.tx, r, o.Accepted()&run.RiskRepeat) // ending a pause has no other risk
 }
 
 // setNote stores the note that explains a run's state, such as the reason for a pause.

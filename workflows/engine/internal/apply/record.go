@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/history"
@@ -9,26 +10,26 @@ import (
 )
 
 // record appends an event to a run's history.
-func (x *execution) record(r *rows.Run, kind string, at int64, data []byte) error {
-	return x.recordWith(r, kind, at, data, nil)
+func record(tx *core.Tx, r *rows.Run, kind string, at int64, data []byte) error {
+	return recordWith(tx, r, kind, at, data, nil)
 }
 
 // recordWith is like record, but adds encoded attributes to the event.
-func (x *execution) recordWith(r *rows.Run, kind string, at int64, data, attributes []byte) error {
-	return x.recordAs(x.tx.Principal(), r, kind, at, data, attributes)
+func recordWith(tx *core.Tx, r *rows.Run, kind string, at int64, data, attributes []byte) error {
+	return recordAs(tx, tx.Principal(), r, kind, at, data, attributes)
 }
 
 // recordAs is like recordWith, but names the given principal as the event's author. That principal may have asked for
 // the event in an earlier commit.
-func (x *execution) recordAs(actor string, r *rows.Run, kind string, at int64, data, attributes []byte) error {
+func recordAs(tx *core.Tx, actor string, r *rows.Run, kind string, at int64, data, attributes []byte) error {
 	r.Dirty = true
 	r.Events++
 	stream := run.HistoryStream(string(r.ID))
-	position, revision, err := x.tx.AppendAs(actor, stream, history.EncodeEvent(r, 0, kind, at, data, attributes))
+	position, revision, err := tx.AppendAs(actor, stream, history.EncodeEvent(r, 0, kind, at, data, attributes))
 	// Any client may already have appended an event with this source and id. That must not block the run, so try other
 	// ids.
 	for again := uint64(1); event.CodeOf(err) == event.CodeIDConflict || err == nil && revision == 0; again++ {
-		position, revision, err = x.tx.AppendAs(actor, stream, history.EncodeEvent(r, again, kind, at, data, attributes))
+		position, revision, err = tx.AppendAs(actor, stream, history.EncodeEvent(r, again, kind, at, data, attributes))
 	}
 	if err != nil {
 		return err
@@ -40,7 +41,7 @@ func (x *execution) recordAs(actor string, r *rows.Run, kind string, at int64, d
 	}
 	if r.Pin == 0 {
 		r.Pin = position
-		return x.tx.Pin(position, rows.NumberKey(rows.KindRun, r.Number))
+		return tx.Pin(position, rows.NumberKey(rows.KindRun, r.Number))
 	}
 	return nil
 }

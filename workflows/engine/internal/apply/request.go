@@ -30,7 +30,7 @@ func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, end router.R
 // responded gives a run the response to its request, or tells the run that the request has expired. The caller has
 // already deleted the request's rows.
 func (x *execution) responded(number, seq uint64, request event.Position, end router.RequestEnd) error {
-	r, err := x.Run(number)
+	r, err := x.runs.Run(number)
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ import (
 // reset executes reset_run. A new run with the same id takes over the old run's history up to a revision, and continues
 // from there. The workflow's code then asks again for the operations that it was waiting for at that revision.
 func (x *execution) reset(o runop.Reset) ([]byte, error) {
-	r, err := x.find(o.Target)
+	r, err := x.runs.find(o.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (x *execution) reset(o runop.Reset) ([]byte, error) {
 
 // replace executes a reset or a retry, and returns the new run. The new run begins no earlier than notBefore.
 func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
-	r, err := x.find(o.Target)
+	r, err := x.runs.find(o.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	follows, err := x.mayFollow(r, last, o.Decisions)
+	follows, err := x.runs.mayFollow(r, last, o.Decisions)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
 		}
 	}
 	r.Next, r.Dirty = next.Number, true
-	if err := cmp.Or(waits.CopyBacklog(x.tx, r, next), failures.PassUnfinished(x.tx, r, next, &o), x.supersede(last, false)); err != nil {
+	if err := cmp.Or(waits.CopyBacklog(x.tx, r, next), failures.PassUnfinished(x.tx, r, next, &o), x.runs.supersede(last, false)); err != nil {
 		return nil, err
 	}
 	if !o.Drop {
@@ -169,7 +169,7 @@ func appendInboxSignals(tx *core.Tx, r *rows.Run, signals []runop.Signal) ([]run
 
 // beginReset writes the rows of the new run that replaces r in a reset or retry.
 func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
-	x.runs = append(x.runs, next)
+	x.runs.add(next)
 	x.tx.Put(rows.NameKey(rows.KindID, r.ID), rows.Pair(next.Number, 0)[:8])
 	d, err := rows.ReadDetails(x.tx, r.Number)
 	if err != nil {
@@ -204,7 +204,7 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 	if len(ended) > 0 {
 		data.JSON("children", history.NumberList(ended))
 	}
-	if err := x.record(next, run.KindReset, rows.Now(x.tx), data.Done()); err != nil {
+	if err := record(x.tx, next, run.KindReset, rows.Now(x.tx), data.Done()); err != nil {
 		return err
 	}
 	if x.tx.Feature() >= feature.RunLineage {
@@ -213,7 +213,7 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 		// writes must stay as it is in released feature levels.
 		x.tx.Put(rows.NumberKey(rows.KindDetails, next.Number), d.Append(nil))
 	}
-	if err := x.recordMoved(next); err != nil {
+	if err := recordMoved(x.tx, next); err != nil {
 		return err
 	}
 	for i := range o.Signals {

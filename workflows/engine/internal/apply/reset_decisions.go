@@ -15,11 +15,11 @@ import (
 // mayFollow reports whether r may be retried or reset, given the number of the latest run with its id (last). The
 // latest run always may. An older run may only if the user has allowed that (d.Older), it has no successor, and the
 // latest run has ended.
-func (x *execution) mayFollow(r *rows.Run, last uint64, d *runop.Decisions) (bool, error) {
+func (cache *runCache) mayFollow(r *rows.Run, last uint64, d *runop.Decisions) (bool, error) {
 	if last == r.Number || d == nil || !d.Older || r.Next != 0 {
 		return last == r.Number, nil
 	}
-	later, err := x.Run(last)
+	later, err := cache.Run(last)
 	return later != nil && later.Status != rows.StatusRunning, err
 }
 

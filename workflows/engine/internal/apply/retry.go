@@ -54,7 +54,7 @@ func (x *execution) continueWork(next *rows.Run, p *runop.RetryPlan) error {
 
 // continueChild lets a child continue when its failed parent is retried. If the child has ended, it is retried too.
 func (x *execution) continueChild(parent *rows.Run, k *runop.KeptWork) error {
-	child, err := x.Run(k.Child)
+	child, err := x.runs.Run(k.Child)
 	if k.Retry == nil && err == nil {
 		child, err = x.Chain(k.Child)
 	}
@@ -63,7 +63,7 @@ func (x *execution) continueChild(parent *rows.Run, k *runop.KeptWork) error {
 	}
 	planned := child != nil && child.Seq == k.Seq && child.Next == 0 && (child.Status == rows.StatusRunning) == (k.Retry == nil)
 	if planned {
-		if planned, err = x.madeBeforeReset(child, parent); err != nil {
+		if planned, err = x.runs.madeBeforeReset(child, parent); err != nil {
 			return err
 		}
 	}
@@ -144,7 +144,7 @@ func (x *execution) beginChild(r *rows.Run, seq uint64, due int64) error {
 	if err != nil {
 		return err
 	}
-	child, err := x.Run(number)
+	child, err := x.runs.Run(number)
 	if err != nil || child == nil || !child.Is(rows.FlagDelayed) || child.Queued() {
 		return err
 	}

@@ -118,7 +118,7 @@ func callsAttribute(o *runop.Record) []byte {
 // setRules gives replay rules to those of the runs that have none yet.
 func (x *execution) setRules(o runop.SetRules) ([]byte, error) {
 	for _, number := range o.Runs {
-		r, err := x.Run(number)
+		r, err := x.runs.Run(number)
 		if err != nil {
 			return nil, err
 		}

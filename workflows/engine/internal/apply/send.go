@@ -56,7 +56,7 @@ func (x *execution) sendOp(r *rows.Run, c *runop.Sending) (uint64, error) {
 		return other.Number, nil
 	case ops.SignalRun:
 		o, _ := runop.DecodeSignalRun(c.Body)
-		other, err := x.find(o.Target)
+		other, err := x.runs.find(o.Target)
 		// A missing run and a forbidden run give the same error, so the error reveals nothing about other workflows.
 		if event.CodeOf(err) == event.CodeNotFound || err == nil && !x.tx.Granted().Allows(core.Signal, core.Workflows, string(other.Type)) {
 			err = event.Errorf(event.CodeNotFound, "there is no run %s that this worker may signal", o.ID)

@@ -118,7 +118,7 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 		return nil, false, err
 	}
 	if last != 0 && from.before == nil {
-		other, err := x.Run(last)
+		other, err := x.runs.Run(last)
 		if err != nil {
 			return nil, false, err
 		}
@@ -156,7 +156,7 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 // gets the existing run, or an error if the start is refused. Otherwise a new run may start.
 func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.Run) (use bool, err error) {
 	if from.parent != nil {
-		switch made, err := x.madeBeforeReset(other, from.parent); {
+		switch made, err := x.runs.madeBeforeReset(other, from.parent); {
 		case err != nil:
 			return false, err
 		case made && other.Status == rows.StatusRunning && from.refused == nil:
@@ -228,9 +228,9 @@ func (x *execution) newRun(o *runop.Start, values map[string]attr.Value, from or
 	if from.queued || from.before != nil && from.before.Marked(rows.MarkQueued) {
 		r.Marks |= rows.MarkQueued
 	}
-	x.runs = append(x.runs, r)
+	x.runs.add(r)
 	if last != 0 {
-		if err := x.supersede(last, o.Reuse == runop.ReuseIfFailed || from.replaces != nil); err != nil {
+		if err := x.runs.supersede(last, o.Reuse == runop.ReuseIfFailed || from.replaces != nil); err != nil {
 			return nil, err
 		}
 		x.tx.Put(rows.TextKey(rows.KindOlder, r.ID, last), []byte{rows.Version})
@@ -278,7 +278,7 @@ func (x *execution) newRun(o *runop.Start, values map[string]attr.Value, from or
 	if d.Scheduled != 0 {
 		data.Text("scheduled_for", time.Unix(0, d.Scheduled).UTC().AppendFormat(nil, time.RFC3339Nano))
 	}
-	if err := x.recordWith(r, run.KindStarted, rows.Now(x.tx), data.Done(), x.traceOf(o, from)); err != nil {
+	if err := recordWith(x.tx, r, run.KindStarted, rows.Now(x.tx), data.Done(), x.traceOf(o, from)); err != nil {
 		return nil, err
 	}
 	if d.Timeout != 0 || len(d.Attributes) > 0 || d.Memo != nil || d.Parent != nil || d.Scheduled != 0 || d.Priority != 0 || d.Lineage.Original != 0 {

@@ -19,7 +19,7 @@ import (
 // complete executes complete_step, by which a person sets the result of a step. It resumes a run that failed steps have
 // paused. The run pauses again if other failed steps remain.
 func (x *execution) complete(o runop.Complete) ([]byte, error) {
-	r, err := x.running(o.Target)
+	r, err := x.runs.running(o.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (x *execution) complete(o runop.Complete) ([]byte, error) {
 	}
 	d, err := rows.ReadDetails(x.tx, r.Number)
 	if err == nil && string(d.Note) == history.PausedByStep {
-		err = x.setPaused(r, run.KindResumed, false, o.Note, nil)
+		err = x.pauser().setPaused(r, run.KindResumed, false, o.Note, nil)
 	}
 	return changed(r), err
 }
@@ -105,7 +105,7 @@ func isFirstAttempt(o *runop.Record) bool {
 // retryStep executes retry_step, which fires the retry timers of failing steps now. It cannot end a sleep, because a
 // sleep is never listed as a failing step.
 func (x *execution) retryStep(o runop.RetryStep) ([]byte, error) {
-	r, err := x.running(o.Target)
+	r, err := x.runs.running(o.Target)
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,7 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.SetWorkflowVersion, "set_workflow_version", runop.DecodeVersion, runop.CheckVersion, execute(m, inTx(setVersion))).
 			Audits(func(o runop.Version) core.Act { return core.Act{Done: "set", Kind: "workflow", Name: string(o.Type)} }).
 			Needs(func(o runop.Version) []core.Right { return rights.On(core.Control, o.Type) }),
-		core.Op(ops.AnswerChanges, "answer_changes", runop.DecodeAnswers, runop.CheckAnswers, execute(m, (*execution).answerChanges)).
+		core.Op(ops.AnswerChanges, "answer_changes", runop.DecodeAnswers, runop.CheckAnswers, execute(m, inPart((*execution).answerWaker, answerWaker.answerChanges))).
 			Audits(func(o runop.Answers) core.Act { return core.Act{Done: "set", Kind: "workflow", Name: string(o.Type)} }).
 			Needs(func(o runop.Answers) []core.Right { return rights.On(core.Control, o.Type) }),
 		core.Op(ops.StartRun, "start_run", runop.DecodeStart, runop.CheckStart, execute(m, (*execution).startOp)).Prefetches(prefetchStart).
@@ -46,11 +46,11 @@ func (m *Machine) table() []core.Row {
 			NeedsAfter(rights.SignalsStarted[runop.Update]),
 		core.Op(ops.CancelRun, "cancel_run", runop.DecodeCancel, runop.CheckReason, execute(m, byID(core.Control, (*execution).cancel))).NeedsIn(rights.ToControl),
 		core.Op(ops.TerminateRun, "terminate_run", runop.DecodeNote, runop.CheckReason, execute(m, byID(core.Control, (*execution).terminate))).Spares().NeedsIn(rights.ToControl),
-		core.Op(ops.PauseRun, "pause_run", runop.DecodePause, runop.CheckPause, execute(m, byID(core.Control, (*execution).pause))).
+		core.Op(ops.PauseRun, "pause_run", runop.DecodePause, runop.CheckPause, execute(m, byID(core.Control, inPart((*execution).pauser, pauser.pause)))).
 			NeedsIn(func(v *core.View, o runop.Pause) ([]core.Right, error) {
 				return rights.OnRun(core.Control, v, o.Target)
 			}),
-		core.Op(ops.RetryRun, "retry_run", runop.DecodeRetryPaused, runop.CheckRetryPaused, execute(m, byID(core.Control, (*execution).retry))).
+		core.Op(ops.RetryRun, "retry_run", runop.DecodeRetryPaused, runop.CheckRetryPaused, execute(m, byID(core.Control, inPart((*execution).pauser, pauser.retry)))).
 			NeedsIn(func(v *core.View, o runop.RetryPaused) ([]core.Right, error) { return rights.ToControl(v, o.WithNote) }),
 		core.Op(ops.RetryStep, "retry_step", runop.DecodeRetryStep, runop.CheckRetryStep, execute(m, byID(core.Control, (*execution).retryStep))).
 			NeedsIn(func(v *core.View, o runop.RetryStep) ([]core.Right, error) {
@@ -62,7 +62,7 @@ func (m *Machine) table() []core.Row {
 			NeedsIn(func(v *core.View, o runop.Complete) ([]core.Right, error) {
 				return rights.OnRun(core.Control, v, o.Target)
 			}),
-		core.Op(ops.DeleteRun, "delete_run", runop.DecodeNote, runop.CheckReason, execute(m, byID(core.Control, (*execution).deleteOp))).Spares().
+		core.Op(ops.DeleteRun, "delete_run", runop.DecodeNote, runop.CheckReason, execute(m, byID(core.Control, inPart((*execution).forgetter, forgetter.deleteOp)))).Spares().
 			Audits(deletionOfRun).NeedsIn(rights.ToControl),
 		core.Op(ops.AdvanceRun, "advance_run", runop.DecodeAdvance, m.checkAdvanceOp, m.countedAdvance()).
 			NeedsIn(func(v *core.View, o runop.Advance) ([]core.Right, error) { return rights.ToAdvance(&m.delayer, v, o) }),
@@ -119,6 +119,11 @@ func inTx[T any](do func(*core.Tx, T) ([]byte, error)) func(*execution, T) ([]by
 	return func(x *execution, o T) ([]byte, error) { return do(x.tx, o) }
 }
 
+// inPart adapts a method of a part of the execution.
+func inPart[P, T any](part func(*execution) P, do func(P, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
+	return func(x *execution, o T) ([]byte, error) { return do(part(x), o) }
+}
+
 // inQueues adapts a method of queues.Permits for the table of operations.
 func inQueues[T any](do func(*queues.Permits, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
 	return func(x *execution, o T) ([]byte, error) { return do(&x.permits, o) }
@@ -146,7 +151,7 @@ func (m *Machine) checkAdvanceOp(o runop.Advance) error {
 func byID[T interface{ Named() rows.Target }](verb core.Verb, do func(*execution, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
 	return func(x *execution, o T) ([]byte, error) {
 		if t, granted := o.Named(), x.tx.Granted(); t.Number == 0 && len(granted) > 0 {
-			r, err := x.find(t)
+			r, err := x.runs.find(t)
 			if err == nil && !granted.Allows(verb, core.Workflows, string(r.Type)) {
 				return nil, event.Errorf(event.CodeCheckFailed, "the id %s has gone to a run of another workflow since the rights were checked", t.ID)
 			}

@@ -60,7 +60,7 @@ func (x *execution) timeOut(r *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	held, err := x.waitsForRepair(r, &d)
+	held, err := x.runs.waitsForRepair(r, &d)
 	if err != nil {
 		return err
 	}
@@ -89,30 +89,30 @@ func (x *execution) timeOut(r *rows.Run) error {
 }
 
 // waitsForRepair reports whether an overdue run stays open, because a paused child keeps it from compensating.
-func (x *execution) waitsForRepair(r *rows.Run, d *rows.Details) (bool, error) {
-	if !r.Marked(rows.MarkOverdue) || r.Is(rows.FlagPaused) || rows.Now(x.tx)-d.OverdueSince >= maxPausedChildWait {
+func (cache *runCache) waitsForRepair(r *rows.Run, d *rows.Details) (bool, error) {
+	if !r.Marked(rows.MarkOverdue) || r.Is(rows.FlagPaused) || rows.Now(cache.tx)-d.OverdueSince >= maxPausedChildWait {
 		return false, nil
 	}
-	left, err := failures.UnfinishedOf(x.tx, r)
+	left, err := failures.UnfinishedOf(cache.tx, r)
 	if err != nil || len(left.Only(unfinished.CompensationOwed)) == 0 {
 		return false, err
 	}
-	return x.hasPausedDescendant(r)
+	return cache.hasPausedDescendant(r)
 }
 
 // hasPausedDescendant reports whether a failure has paused a descendant that r's cancellation reaches. It reads at most
 // limits.MaxOpen descendants, the nearest first.
-func (x *execution) hasPausedDescendant(r *rows.Run) (bool, error) {
+func (cache *runCache) hasPausedDescendant(r *rows.Run) (bool, error) {
 	parents := []*rows.Run{r}
 	for left := limits.MaxOpen; len(parents) > 0 && left > 0; parents = parents[1:] {
 		lo, hi := rows.PairsOf(rows.KindChild, parents[0].Number)
-		keys, err := rows.KeysIn(x.tx, lo, hi, left)
+		keys, err := rows.KeysIn(cache.tx, lo, hi, left)
 		if err != nil {
 			return false, err
 		}
 		left -= len(keys)
 		for _, key := range keys {
-			child, onClose, err := x.openChild(parents[0], rows.LastNumber(key))
+			child, onClose, err := cache.openChild(parents[0], rows.LastNumber(key))
 			switch {
 			case err != nil:
 				return false, err
@@ -132,7 +132,7 @@ func (x *execution) hasPausedDescendant(r *rows.Run) (bool, error) {
 func (x *execution) endOverdue(r *rows.Run, c runop.EndRun, o *runop.Record) error {
 	var data jsonwrite.Object
 	data.String("reason", history.TookTooLong).JSON("compensated", jsonread.Member(o.Data, "compensated").Raw)
-	if err := x.record(r, run.KindTimedOut, o.Time, data.Done()); err != nil {
+	if err := record(x.tx, r, run.KindTimedOut, o.Time, data.Done()); err != nil {
 		return err
 	}
 	failures.NoteCompensated(x.tx, r, c.Status, o.Data)

@@ -27,13 +27,13 @@ func (x *execution) fire(kind byte, payload []byte) error {
 	case runtimers.Queue, runtimers.Key:
 		return x.permits.Woken(kind, payload)
 	case runtimers.Wake:
-		return x.wake(payload)
+		return x.answerWaker().wake(payload)
 	}
 	number, seq, err := rows.ParsePair(payload, "payload of a timer")
 	if err != nil {
 		return err
 	}
-	r, err := x.Run(number)
+	r, err := x.runs.Run(number)
 	if err != nil {
 		return err
 	}
@@ -52,9 +52,9 @@ func (x *execution) fire(kind byte, payload []byte) error {
 	case runtimers.Close:
 		return x.closeChildren(number)
 	case runtimers.Forget:
-		return x.expire(r)
+		return x.forgetter().expire(r)
 	case runtimers.Void:
-		return x.removeVoid(number)
+		return x.carrier().removeVoid(number)
 	case runtimers.DropKeys:
 		return x.permits.DropKeys(number)
 	}

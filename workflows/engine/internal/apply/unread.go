@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
@@ -16,33 +17,33 @@ import (
 
 // nameUnread records in the history of an ending run how many signals its code never read. It covers only signals that
 // are already in the history. clearInbox reports the others.
-func (x *execution) nameUnread(r *rows.Run) error {
-	if r.Unreceived == 0 || r.Advance == 0 || x.tx.Feature() < feature.UnreadSignals {
+func nameUnread(tx *core.Tx, r *rows.Run) error {
+	if r.Unreceived == 0 || r.Advance == 0 || tx.Feature() < feature.UnreadSignals {
 		return nil
 	}
-	u, err := unread.Of(x.tx, r)
+	u, err := unread.Of(tx, r)
 	if err != nil {
 		return err
 	}
 	unnamed := r.Unreceived // a worker below feature level 5 gives no names
 	for _, n := range u.Names {
 		unnamed -= min(unnamed, n.InHistory)
-		if err := x.recordSignals(r, run.UnhandledUnread, n.Name, n.InHistory); err != nil {
+		if err := recordSignals(tx, r, run.UnhandledUnread, n.Name, n.InHistory); err != nil {
 			return err
 		}
 	}
-	return x.recordSignals(r, run.UnhandledUnread, nil, unnamed)
+	return recordSignals(tx, r, run.UnhandledUnread, nil, unnamed)
 }
 
 // recordSignals appends an "unhandled" event with a workflows.SignalCount to the history, unless the count is 0.
-func (x *execution) recordSignals(r *rows.Run, kind string, name []byte, count uint64) error {
+func recordSignals(tx *core.Tx, r *rows.Run, kind string, name []byte, count uint64) error {
 	if count == 0 {
 		return nil
 	}
 	var signals, data jsonwrite.Object
 	signals.Text("name", name).Number("count", count)
 	data.Text("kind", []byte(kind)).JSON("data", signals.Done())
-	return x.record(r, run.KindUnhandled, rows.Now(x.tx), data.Done())
+	return record(tx, r, run.KindUnhandled, rows.Now(tx), data.Done())
 }
 
 // passUnread passes the unread signals of an ended run to a later run. The last argument is r's successor, or nil if r
@@ -70,7 +71,7 @@ func (x *execution) startAfterFailure(o *runop.Start) error {
 	if err != nil || last == 0 {
 		return err
 	}
-	r, err := x.Run(last)
+	r, err := x.runs.Run(last)
 	if err != nil || r == nil || r.Status != rows.StatusFailed || string(o.Type) != string(r.Type) {
 		return err
 	}
@@ -92,7 +93,7 @@ func (x *execution) startNext(r *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	return x.handOver(r, next, starts, 1)
+	return handOver(x.tx, r, next, starts, 1)
 }
 
 // inheritUnread is called when a start without pass_signal has taken the id of an earlier run (last). If that run has
@@ -102,7 +103,7 @@ func (x *execution) inheritUnread(last uint64, next *rows.Run) error {
 	if x.tx.Feature() < feature.DroppedSignals {
 		return nil
 	}
-	r, err := x.Run(last)
+	r, err := x.runs.Run(last)
 	if err != nil || r == nil || r.Status != rows.StatusFailed {
 		return err
 	}
@@ -117,20 +118,20 @@ func (x *execution) inheritUnread(last uint64, next *rows.Run) error {
 	if next.Parent != 0 || string(next.Type) != string(r.Type) {
 		return unread.ReportDroppedSignals(x.tx, r, rows.StatusTerminated)
 	}
-	return x.handOver(r, next, starts, 0)
+	return handOver(x.tx, r, next, starts, 0)
 }
 
 // handOver moves the unread signals of r to the next run, and records that in r's history. The last argument says how
 // many of the first signals the next run already has.
-func (x *execution) handOver(r, next *rows.Run, starts []unread.KeptStart, delivered int) error {
+func handOver(tx *core.Tx, r, next *rows.Run, starts []unread.KeptStart, delivered int) error {
 	for _, s := range starts[delivered:] {
-		carryTo(x.tx, next, s.Start.Signal)
-		if err := unread.KeepStart(x.tx, next, s.Start.Signal.Name, s.Start.Encoded); err != nil {
+		carryTo(tx, next, s.Start.Signal)
+		if err := unread.KeepStart(tx, next, s.Start.Signal.Name, s.Start.Encoded); err != nil {
 			return err
 		}
 	}
-	if err := x.recordSignals(r, run.UnhandledPassed, nil, uint64(len(starts))); err != nil {
+	if err := recordSignals(tx, r, run.UnhandledPassed, nil, uint64(len(starts))); err != nil {
 		return err
 	}
-	return unread.Forget(x.tx, r)
+	return unread.Forget(tx, r)
 }

@@ -21,7 +21,7 @@ const inputHashBytes = 16
 
 // update executes update_run. If the run or a predecessor has already received an update with this id, nothing changes.
 func (x *execution) update(o runop.Update) ([]byte, error) {
-	r, err := x.find(o.Target)
+	r, err := x.runs.find(o.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func (x *execution) update(o runop.Update) ([]byte, error) {
 	if number, err := answeredBefore(x.tx, r, o.UpdateID); number != 0 || err != nil {
 		return changed(&rows.Run{Number: number}), cmp.Or(err, checkRepeatedUpdate(x.tx, number, &o, given.Hash))
 	}
-	if r, err = x.running(o.Target); err != nil {
+	if r, err = x.runs.running(o.Target); err != nil {
 		return nil, err
 	}
 	switch {

@@ -53,7 +53,7 @@ func serveVersion(tx *core.Tx, o runop.Version) ([]byte, error) {
 
 func (x *execution) moveRuns(o runop.Move) ([]byte, error) {
 	for _, number := range o.Runs {
-		r, err := x.Run(number)
+		r, err := x.runs.Run(number)
 		if err != nil {
 			return nil, err
 		}
@@ -63,7 +63,7 @@ func (x *execution) moveRuns(o runop.Move) ([]byte, error) {
 			r.Dirty = r.Dirty || r.Marked(rows.MarkFree)
 			r.Marks &^= rows.MarkFree
 		case o.Version != 0 || r.Marked(rows.MarkFree):
-			if err := x.move(r, o.Version); err != nil {
+			if err := move(x.tx, r, o.Version); err != nil {
 				return nil, err
 			}
 		}
@@ -73,13 +73,13 @@ func (x *execution) moveRuns(o runop.Move) ([]byte, error) {
 
 // move changes the workflow version of a run that has not begun. If the given version is 0, the run gets the version
 // with which new runs begin.
-func (x *execution) move(r *rows.Run, to uint32) error {
-	d, found, err := definitions.Read(x.tx, r.Type)
+func move(tx *core.Tx, r *rows.Run, to uint32) error {
+	d, found, err := definitions.Read(tx, r.Type)
 	if err != nil || !found || to > d.Version {
 		return err
 	}
 	if to == 0 {
-		n, err := rows.ReadNewRuns(x.tx, r.Type)
+		n, err := rows.ReadNewRuns(tx, r.Type)
 		if err != nil {
 			return err
 		}
@@ -92,14 +92,14 @@ func (x *execution) move(r *rows.Run, to uint32) error {
 	data.Number("version", uint64(to)).Number("before", uint64(r.Version))
 	r.Version = to
 	r.Marks |= rows.MarkMoved | rows.MarkUnbegun
-	return x.record(r, run.KindMoved, rows.Now(x.tx), data.Done())
+	return record(tx, r, run.KindMoved, rows.Now(tx), data.Done())
 }
 
 // recordMoved records the workflow version in the history after a reset, if the run was moved to another version.
-func (x *execution) recordMoved(r *rows.Run) error {
+func recordMoved(tx *core.Tx, r *rows.Run) error {
 	if !r.Marked(rows.MarkMoved) {
 		return nil
 	}
 	var data jsonwrite.Object
-	return x.record(r, run.KindMoved, rows.Now(x.tx), data.Number("version", uint64(r.Version)).Done())
+	return record(tx, r, run.KindMoved, rows.Now(tx), data.Number("version", uint64(r.Version)).Done())
 }
