@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 func TestAChartShowsRatesOfAnHour(t *testing.T) {
