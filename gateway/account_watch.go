@@ -41,7 +41,7 @@ func (x *exchange) watchLogin(rt *sitedef.Route) (stop func(), err error) {
 		x.w = keptConnection{x.w}
 	}
 	var watcher sync.WaitGroup
-	first := &incoming{served: x.served, r: x.r, user: x.user} // x belongs to the request's goroutine
+	first := &incoming{servedSite: x.servedSite, r: x.r, user: x.user} // x belongs to the request's goroutine
 	watcher.Go(func() { end(first.awaitLoginEnd(rt, changed)) })
 	return func() {
 		end(nil)
@@ -54,7 +54,7 @@ func (x *exchange) watchLogin(rt *sitedef.Route) (stop func(), err error) {
 // that came before the watch began. The timer is for a gateway whose role may not read the bucket's stream.
 func (in *incoming) awaitLoginEnd(rt *sitedef.Route, changed <-chan struct{}) error {
 	for {
-		again, pause := &incoming{served: in.served, r: in.r}, in.recheckInterval
+		again, pause := &incoming{servedSite: in.servedSite, r: in.r}, in.recheckInterval
 		err := again.identify()
 		again.stopTimer()
 		switch {

@@ -15,7 +15,7 @@ import (
 //
 // Errors are only logged. Many routes need no bucket, and handlers may have more rights than the gateway.
 // If a retry may help, the next call tries again.
-func (s *served) createBuckets(ctx context.Context) {
+func (s *servedSite) createBuckets(ctx context.Context) {
 	if s.hasBuckets.Load() {
 		return
 	}
@@ -33,7 +33,7 @@ func (s *served) createBuckets(ctx context.Context) {
 	s.hasBuckets.Store(done)
 }
 
-func (s *served) createBucket(ctx context.Context, b sitedef.Bucket) error {
+func (s *servedSite) createBucket(ctx context.Context, b sitedef.Bucket) error {
 	_, err := s.client.BucketInfo(ctx, b.Name, client.KeyReadOptions{})
 	if code := event.CodeOf(err); code != event.CodeNotFound && code != event.CodeDenied {
 		return err

@@ -69,7 +69,7 @@ type rules struct {
 }
 
 // rulesFor returns the rules of a site that replaces old, which may be nil. Call retire after the switch.
-func (h *Handler) rulesFor(site *sitedef.Site, old *served) (_ rules, retire func()) {
+func (h *Handler) rulesFor(site *sitedef.Site, old *servedSite) (_ rules, retire func()) {
 	if old != nil && bytes.Equal(old.site.SiteText, site.SiteText) && bytes.Equal(old.site.TypesText, site.TypesText) {
 		return old.rules, func() {}
 	}
@@ -128,7 +128,7 @@ func (x *exchange) keepAdmitted(ctx context.Context, rt *sitedef.Route) error {
 
 // admitAgain returns an error unless the route still admits the client, as the same user.
 func (x *exchange) admitAgain(ctx context.Context, rt *sitedef.Route) error {
-	again := &exchange{served: x.served, w: newRecorder(), r: x.r.WithContext(ctx), prefix: x.prefix, uncached: true}
+	again := &exchange{servedSite: x.servedSite, w: newRecorder(), r: x.r.WithContext(ctx), prefix: x.prefix, uncached: true}
 	defer again.end()
 	switch passed, err := again.pass(rt.Open, rt.Allow); {
 	case err != nil && problems.Of(err).Status >= http.StatusInternalServerError:
@@ -159,7 +159,7 @@ func (x *exchange) log() connectionLog { return connectionLog{x.logger, x.id, x.
 
 // closeSocket tells a client why its WebSocket ends.
 func (l connectionLog) closeSocket(conn *ws.Conn, cause error) {
-	var own closing
+	var own closeReason
 	switch p := problems.Of(cause); {
 	case errors.As(cause, &own):
 		conn.Close(own.code, own.reason)
@@ -177,16 +177,16 @@ func (l connectionLog) closeSocket(conn *ws.Conn, cause error) {
 	}
 }
 
-// closing is the end of a WebSocket that is no fault of the site or the cluster.
-type closing struct {
+// closeReason is the end of a WebSocket that is no fault of the site or the cluster.
+type closeReason struct {
 	code   ws.Code
 	reason string
 }
 
-func (c closing) Error() string { return c.reason }
+func (c closeReason) Error() string { return c.reason }
 
 // errClientLeft is the cause when a WebSocket has broken, or its client has closed it.
-var errClientLeft = closing{ws.TryLater, "the connection is broken"}
+var errClientLeft = closeReason{ws.TryLater, "the connection is broken"}
 
 // recorder keeps an answer in memory.
 type recorder struct {

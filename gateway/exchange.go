@@ -39,8 +39,8 @@ type exchange struct {
 	uncached bool
 }
 
-func (s *served) newExchange(w http.ResponseWriter, r *http.Request) *exchange {
-	return &exchange{served: s, w: w, r: r, id: w.Header().Get(headers.RequestID), prefix: prefixOf(r)}
+func (s *servedSite) newExchange(w http.ResponseWriter, r *http.Request) *exchange {
+	return &exchange{servedSite: s, w: w, r: r, id: w.Header().Get(headers.RequestID), prefix: prefixOf(r)}
 }
 
 // end releases the context and the spool.

@@ -31,7 +31,7 @@ func methodInput(method string) (template.HTML, error) {
 
 // asMeant returns a form's request with the method that the form names. It reads ahead in the body only if
 // the path has a route with such a method, and then at most limits.MaxBody bytes.
-func (s *served) asMeant(r *http.Request) *http.Request {
+func (s *servedSite) asMeant(r *http.Request) *http.Request {
 	if r.Method != http.MethodPost || !s.site.HasFormMethods || !headers.IsForm(r) {
 		return r
 	}

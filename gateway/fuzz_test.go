@@ -119,7 +119,7 @@ func FuzzHeaders(f *testing.F) {
 		}
 		r := httptest.NewRequest(http.MethodGet, "/", nil)
 		r.Header = http.Header{"Traceparent": {first}, "Tracestate": {second}, "Cookie": {second}, "Edri-User": {first}}
-		q := newQuestion(r)
+		q := newGuardQuestion(r)
 		e := event.Event{ID: "1", Source: "/a", Type: "a", Data: eventdata.JSON(q)}
 		spans.OfHeader(r.Header).Set(&e)
 		if _, err := event.AppendValid(nil, &e); err != nil || len(q.Headers) > 1 { // only host
@@ -163,7 +163,7 @@ func FuzzResponses(f *testing.F) {
 			t.Errorf("a problem has the status %d", p.Status)
 		}
 		w := httptest.NewRecorder()
-		if err := (&exchange{served: &served{}, w: w}).answer(&sitedef.Route{}, a); err == nil && (w.Code < 200 || w.Code > 599 || w.Header().Get(headers.RequestID) != "") {
+		if err := (&exchange{servedSite: &servedSite{}, w: w}).answer(&sitedef.Route{}, a); err == nil && (w.Code < 200 || w.Code > 599 || w.Header().Get(headers.RequestID) != "") {
 			t.Errorf("got status %d and headers %v", w.Code, w.Header())
 		}
 	})

@@ -84,8 +84,8 @@ func (u *User) view() shownUser {
 	return shown
 }
 
-// question is the data of the request that asks the guard.
-type question struct {
+// guardQuestion is the data of the request that asks the guard.
+type guardQuestion struct {
 	Method  string            `json:"method"`
 	Path    string            `json:"path"`
 	Query   string            `json:"query,omitempty"`
@@ -94,8 +94,8 @@ type question struct {
 	User    json.RawMessage   `json:"user,omitempty"` // the answer of the guard, for allow
 }
 
-func newQuestion(r *http.Request) question {
-	q := question{Method: r.Method, Path: r.URL.Path, Query: r.URL.RawQuery, Headers: map[string]string{}, Cookies: headers.CookiesOf(r)}
+func newGuardQuestion(r *http.Request) guardQuestion {
+	q := guardQuestion{Method: r.Method, Path: r.URL.Path, Query: r.URL.RawQuery, Headers: map[string]string{}, Cookies: headers.CookiesOf(r)}
 	q.Headers["host"] = r.Host // net/http removes it from the headers
 	for name, values := range r.Header {
 		// A trace differs with each request, so no answer could be cached. The event's attributes carry it.
@@ -132,7 +132,7 @@ func (in *incoming) isStatic() bool {
 }
 
 func (x *exchange) askGuard(t *eventdata.Type, user *User, isAllow bool) (_ *User, passed bool, err error) {
-	q := newQuestion(x.r)
+	q := newGuardQuestion(x.r)
 	if x.isStatic() { // a guard that refuses a file must refuse it under both of its URLs
 		q.Path = static.FilePath(x.r)
 	}
@@ -176,20 +176,20 @@ func (x *exchange) askGuard(t *eventdata.Type, user *User, isAllow bool) (_ *Use
 	return known, true, nil
 }
 
-// answers caches the guard's admissions by the digest of the question.
-type answers struct {
+// guardCache caches the guard's admissions by the digest of the question.
+type guardCache struct {
 	mu    *sync.Mutex
-	known map[[sha256.Size]byte]answer
+	known map[[sha256.Size]byte]cachedUser
 }
 
-type answer struct {
+type cachedUser struct {
 	user  *User
 	until time.Time
 }
 
-func newAnswers() answers { return answers{&sync.Mutex{}, map[[sha256.Size]byte]answer{}} }
+func newGuardCache() guardCache { return guardCache{&sync.Mutex{}, map[[sha256.Size]byte]cachedUser{}} }
 
-func (a *answers) get(key [sha256.Size]byte, now time.Time) *User {
+func (a *guardCache) get(key [sha256.Size]byte, now time.Time) *User {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if known := a.known[key]; now.Before(known.until) {
@@ -198,13 +198,13 @@ func (a *answers) get(key [sha256.Size]byte, now time.Time) *User {
 	return nil
 }
 
-func (a *answers) put(key [sha256.Size]byte, user *User, now time.Time) {
+func (a *guardCache) put(key [sha256.Size]byte, user *User, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.known) == maxAnswers {
 		clear(a.known) // each is asked for again
 	}
-	a.known[key] = answer{user, now.Add(keepAnswer)}
+	a.known[key] = cachedUser{user, now.Add(keepAnswer)}
 }
 
 // setGuardCookies adds a guard's cookies to an answer that is still to be made. That answer may be a static file, or
@@ -212,7 +212,7 @@ func (a *answers) put(key [sha256.Size]byte, user *User, now time.Time) {
 func (x *exchange) setGuardCookies(cookies []string) {
 	if len(cookies) > 0 {
 		x.out().setCookies(cookies)
-		x.w = unstored{x.w}
+		x.w = uncachedWriter{x.w}
 		forbidStoring(x.w.Header()) // for an answer that writes nothing
 	}
 }
@@ -220,7 +220,7 @@ func (x *exchange) setGuardCookies(cookies []string) {
 // staticRequest returns the request for a static file. If the answer has a guard's cookies, the request loses the
 // conditions that lead to 304: a cache adds the headers of a 304 to the copy that it already shares.
 func (x *exchange) staticRequest() *http.Request {
-	if _, hasCookies := x.w.(unstored); !hasCookies {
+	if _, hasCookies := x.w.(uncachedWriter); !hasCookies {
 		return x.r
 	}
 	r := x.r.Clone(x.r.Context())
@@ -229,23 +229,23 @@ func (x *exchange) staticRequest() *http.Request {
 	return r
 }
 
-// unstored keeps an answer out of all caches, whatever headers the answer has set.
-type unstored struct{ http.ResponseWriter }
+// uncachedWriter keeps an answer out of all caches, whatever headers the answer has set.
+type uncachedWriter struct{ http.ResponseWriter }
 
 // WriteHeader implements http.ResponseWriter.
-func (w unstored) WriteHeader(status int) {
+func (w uncachedWriter) WriteHeader(status int) {
 	forbidStoring(w.Header())
 	w.ResponseWriter.WriteHeader(status)
 }
 
 // Write implements http.ResponseWriter.
-func (w unstored) Write(p []byte) (int, error) {
+func (w uncachedWriter) Write(p []byte) (int, error) {
 	forbidStoring(w.Header())
 	return w.ResponseWriter.Write(p)
 }
 
 // Unwrap lets http.ResponseController flush, set deadlines and take the connection over.
-func (w unstored) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+func (w uncachedWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // forbidStoring also removes the headers that proxies prefer to Cache-Control, such as CDN-Cache-Control.
 func forbidStoring(h http.Header) {

@@ -65,7 +65,7 @@ type Handler struct {
 	logger  *slog.Logger
 	rate    *ratelimit.Limiter
 	logins  *accounts.Limiter
-	serving atomic.Pointer[served]
+	serving atomic.Pointer[servedSite]
 	// mistakes replace the whole site in development mode.
 	mistakes atomic.Pointer[mistakes]
 	develops bool
@@ -84,19 +84,19 @@ type Handler struct {
 
 	mu     sync.Mutex
 	hub    *live.Hub // nil: no client has needed it
-	pages  *live.Cache[*rendered]
+	pages  *live.Cache[*renderedPage]
 	closed bool
 }
 
-// served is a version of the site.
-type served struct {
+// servedSite is a version of the site.
+type servedSite struct {
 	*Handler
 	loaded *Site
 	site   *sitedef.Site // of loaded
 	mux    *http.ServeMux
 	routes map[string]*sitedef.Route // by pattern
 	rules  rules
-	guards answers
+	guards guardCache
 	// applied has the times when unrecorded types were last seen in the cluster, by name.
 	applied    sync.Map
 	reporter   warnings.Reporter
@@ -137,7 +137,7 @@ func (h *Handler) Site() *Site { return h.serving.Load().loaded }
 // serve switches new requests to a version of the site.
 func (h *Handler) serve(loaded *Site) {
 	site := &loaded.def
-	s := &served{Handler: h, loaded: loaded, site: site, mux: http.NewServeMux(), guards: newAnswers()}
+	s := &servedSite{Handler: h, loaded: loaded, site: site, mux: http.NewServeMux(), guards: newGuardCache()}
 	// Each version has its own logger, so that it repeats the warnings that are logged only once.
 	s.reporter = warnings.Reporter{Logger: slog.New(h.logger.Handler()), Silence: site.Silence}
 	var retire func()
@@ -166,7 +166,7 @@ func (h *Handler) serve(loaded *Site) {
 const anyPattern = "/"
 
 // refuse answers a request that no route takes.
-func (s *served) refuse(w http.ResponseWriter, r *http.Request) {
+func (s *servedSite) refuse(w http.ResponseWriter, r *http.Request) {
 	var allowed []string
 	for _, method := range append([]string{http.MethodHead}, sitedef.Methods...) {
 		other := *r
@@ -203,7 +203,7 @@ func never(*http.Request) bool { return false }
 
 // handle adds a pattern. Its requests pass the guard, unless it is open, and then allow. direct reports
 // whether an answer must not be compressed here: it is an event stream, or is compressed already.
-func (s *served) handle(pattern string, open bool, allow *eventdata.Type, direct func(*http.Request) bool, f func(*exchange) error) {
+func (s *servedSite) handle(pattern string, open bool, allow *eventdata.Type, direct func(*http.Request) bool, f func(*exchange) error) {
 	answer := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if spans.On() {
 			nameSpan(r, pattern)
@@ -269,7 +269,7 @@ func (h *Handler) answer(w http.ResponseWriter, r *http.Request) {
 }
 
 // admit makes the checks that need neither a route nor the cluster.
-func (s *served) admit(r *http.Request, bodyLimit int64) error {
+func (s *servedSite) admit(r *http.Request, bodyLimit int64) error {
 	switch {
 	case strings.ContainsFunc(r.URL.Path, unicode.IsControl) || hasDots(r.URL.Path):
 		return problems.Refusal{Status: http.StatusBadRequest, Detail: `the path must not contain a control character or the segments "." and ".."`}
@@ -289,7 +289,7 @@ func (s *served) admit(r *http.Request, bodyLimit int64) error {
 }
 
 // warnOfUnnamedProxy warns if a request comes from a proxy whose clients the gateway cannot tell apart.
-func (s *served) warnOfUnnamedProxy(r *http.Request, shared string) {
+func (s *servedSite) warnOfUnnamedProxy(r *http.Request, shared string) {
 	if len(s.rate.Proxies) == 0 && len(r.Header[remote.ForwardedFor]) > 0 {
 		s.reporter.Once(shared).Warn(warnings.UntrustedProxy, "all clients of a proxy share "+shared+": name the proxy in --trusted-proxies or gateway-trusted-proxies", "proxy", remote.Address(r.RemoteAddr))
 	}
@@ -310,7 +310,7 @@ var (
 )
 
 // routeOf returns the route that matches a request, or nil.
-func (s *served) routeOf(r *http.Request) *sitedef.Route {
+func (s *servedSite) routeOf(r *http.Request) *sitedef.Route {
 	_, pattern := s.mux.Handler(r)
 	return s.routes[pattern]
 }

@@ -15,7 +15,7 @@ import (
 
 // incoming is a client's request to one version of the site. It can call the cluster, but cannot answer the client.
 type incoming struct {
-	*served
+	*servedSite
 	r      *http.Request
 	id     string
 	prefix string // see prefixOf

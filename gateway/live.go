@@ -63,13 +63,13 @@ func (h *Handler) following() (*live.Hub, error) {
 	}
 	if h.hub == nil {
 		h.hub = live.New(live.Config{Client: h.client, Logger: slog.New(hubLog{h.logger.Handler(), h})})
-		h.pages = live.NewCache[*rendered](h.hub, cacheBytes)
+		h.pages = live.NewCache[*renderedPage](h.hub, cacheBytes)
 	}
 	return h.hub, nil
 }
 
 // streamOptions makes clients reconnect each minute if a guard must check them again.
-func (s *served) streamOptions(rt *sitedef.Route) live.Options {
+func (s *servedSite) streamOptions(rt *sitedef.Route) live.Options {
 	if s.site.Guard == nil && rt.Allow == nil {
 		return live.Options{}
 	}
@@ -118,7 +118,7 @@ func (m pageMaker) scriptFor(rt *sitedef.Route) (template.HTML, error) {
 // sendBlocks sends the live blocks of a page whenever they change. They are made once for all clients
 // who see the same.
 func (x *exchange) sendBlocks(rt *sitedef.Route) error {
-	page := &exchange{served: x.served, r: withoutPlace(x.r), prefix: x.prefix, user: x.user}
+	page := &exchange{servedSite: x.servedSite, r: withoutPlace(x.r), prefix: x.prefix, user: x.user}
 	if _, err := page.receive(rt); err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ import (
 var docsPage []byte
 
 // handleDocs serves the description of the routes, to those whom the guard lets in.
-func (s *served) handleDocs() {
+func (s *servedSite) handleDocs() {
 	serve := func(path, media string, text func(*exchange) []byte) {
 		s.handle("GET "+sitedef.OwnPath+path, false, nil, never, func(x *exchange) error {
 			x.w.Header().Set("Content-Type", media)

@@ -50,7 +50,7 @@ type pageMaker struct{ *incoming }
 
 func (in *incoming) maker() pageMaker { return pageMaker{in} }
 
-func (m pageMaker) makePage(of *sitedef.Route, given eventdata.Fields, more map[string]any) (*rendered, error) {
+func (m pageMaker) makePage(of *sitedef.Route, given eventdata.Fields, more map[string]any) (*renderedPage, error) {
 	script, err := m.scriptFor(of)
 	if err != nil {
 		return nil, err
@@ -102,28 +102,28 @@ func (m pageMaker) dot(of *sitedef.Route, given eventdata.Fields) (map[string]an
 	return dot, nil
 }
 
-// rendered is a page that is ready to send, except for the idempotency keys of its forms.
-type rendered struct {
+// renderedPage is a page that is ready to send, except for the idempotency keys of its forms.
+type renderedPage struct {
 	parts [][]byte // a new key goes between each two
 	size  int      // of all parts
 	// compressed is the whole page in gzip. Only cached pages without keys have it.
 	compressed []byte
 }
 
-func newRendered(html []byte) *rendered {
+func newRendered(html []byte) *renderedPage {
 	parts := bytes.Split(html, []byte(keyMark))
-	return &rendered{parts: parts, size: len(html) - (len(parts)-1)*len(keyMark)}
+	return &renderedPage{parts: parts, size: len(html) - (len(parts)-1)*len(keyMark)}
 }
 
 // precompress prepares a page that many clients will get. Call it before sharing the page.
-func (p *rendered) precompress() {
+func (p *renderedPage) precompress() {
 	if len(p.parts) == 1 {
 		p.compressed = static.Compress(p.parts[0])
 	}
 }
 
 // withKeys returns a copy of the page whose forms have new keys, or the page itself if it has no forms.
-func (p *rendered) withKeys() []byte {
+func (p *renderedPage) withKeys() []byte {
 	if len(p.parts) == 1 {
 		return p.parts[0]
 	}
@@ -134,7 +134,7 @@ func (p *rendered) withKeys() []byte {
 	return body
 }
 
-func (x *exchange) sendPage(p *rendered, status int) {
+func (x *exchange) sendPage(p *renderedPage, status int) {
 	h, body := x.w.Header(), p.withKeys()
 	if p.compressed != nil && headers.TakesGzip(x.r) {
 		h["Content-Encoding"], body = headers.Gzipped, p.compressed

@@ -30,7 +30,7 @@ var setWroteCookie = (&http.Cookie{
 }).String()
 
 // pageFor returns the page of a route, from the cache if its data has not changed.
-func (x *exchange) pageFor(of *sitedef.Route, given eventdata.Fields) (*rendered, error) {
+func (x *exchange) pageFor(of *sitedef.Route, given eventdata.Fields) (*renderedPage, error) {
 	if message := x.maker().waitingMessage(of.Page); message != "" {
 		return x.makePageWithMessage(of, given, message)
 	}

@@ -57,7 +57,7 @@ func (m pageMaker) waitingMessage(p *templates.Page) string {
 
 // makePageWithMessage deletes the message only if the page can be made. After a deletion, another tab
 // often asks for the missing page before the redirect arrives.
-func (x *exchange) makePageWithMessage(of *sitedef.Route, given eventdata.Fields, message string) (*rendered, error) {
+func (x *exchange) makePageWithMessage(of *sitedef.Route, given eventdata.Fields, message string) (*renderedPage, error) {
 	html, err := x.maker().makePage(of, given, map[string]any{"Message": message})
 	if err != nil {
 		return nil, err

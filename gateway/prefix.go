@@ -55,7 +55,7 @@ func (o responder) locate(target string) string {
 }
 
 // dispatch passes a request to its route.
-func (s *served) dispatch(w http.ResponseWriter, r *http.Request) {
+func (s *servedSite) dispatch(w http.ResponseWriter, r *http.Request) {
 	if prefix := prefixOf(r); prefix != "" {
 		h, _ := s.mux.Handler(r)
 		if _, registered := h.(http.HandlerFunc); !registered { // the mux redirects, as from /assets to /assets/

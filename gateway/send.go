@@ -112,7 +112,7 @@ func (x *exchange) send(rt *sitedef.Route, t *eventdata.Type, wrong eventdata.In
 }
 
 // call makes a request that is not recorded, and returns its response.
-func (s *served) call(ctx context.Context, t *eventdata.Type, stream string, e event.Event) (event.Recorded, error) {
+func (s *servedSite) call(ctx context.Context, t *eventdata.Type, stream string, e event.Event) (event.Recorded, error) {
 	if err := s.checkApplied(ctx, t); err != nil {
 		return event.Recorded{}, err
 	}
@@ -121,7 +121,7 @@ func (s *served) call(ctx context.Context, t *eventdata.Type, stream string, e e
 
 // checkApplied returns an error unless the cluster also has the type with recorded: false. Otherwise a
 // guard's cookies and the requests of GET routes would enter the history.
-func (s *served) checkApplied(ctx context.Context, t *eventdata.Type) error {
+func (s *servedSite) checkApplied(ctx context.Context, t *eventdata.Type) error {
 	if at, ok := s.applied.Load(t.Name); ok && time.Since(at.(time.Time)) < keepAnswer {
 		return nil
 	}

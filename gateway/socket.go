@@ -112,7 +112,7 @@ func (s *socket) read(work context.Context) error {
 			return errClientLeft
 		}
 		if binary {
-			return closing{ws.Unsupported, "a message must be a text in JSON"}
+			return closeReason{ws.Unsupported, "a message must be a text in JSON"}
 		}
 		select {
 		case s.slots <- struct{}{}:
@@ -192,7 +192,7 @@ func (x *exchange) answerMessage(ctx context.Context, m message, rt *sitedef.Rou
 		r.URL.RawQuery = rt.OwnQuery(x.r)
 	}
 	w := newRecorder()
-	posted := &exchange{served: x.served, w: w, r: r, id: rand.Text(), prefix: x.prefix, user: x.user}
+	posted := &exchange{servedSite: x.servedSite, w: w, r: r, id: rand.Text(), prefix: x.prefix, user: x.user}
 	defer posted.end()
 	err := wrong
 	switch {

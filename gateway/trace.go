@@ -28,7 +28,7 @@ type traced struct {
 type tracedKey struct{}
 
 // startSpan begins the span of a request. Call end on the writer when the request is answered.
-func (s *served) startSpan(w http.ResponseWriter, r *http.Request) (*traced, *http.Request) {
+func (s *servedSite) startSpan(w http.ResponseWriter, r *http.Request) (*traced, *http.Request) {
 	name, method, scheme := r.Method, r.Method, "http"
 	if !slices.Contains(sitedef.Methods, method) && method != http.MethodHead && method != http.MethodOptions {
 		name, method = "HTTP", "_OTHER"
@@ -53,7 +53,7 @@ func (s *served) startSpan(w http.ResponseWriter, r *http.Request) (*traced, *ht
 
 // trustsTrace reports whether a request may choose its trace, and so whether it is sampled. A trusted proxy
 // may, and so may a program on this machine.
-func (s *served) trustsTrace(r *http.Request) bool {
+func (s *servedSite) trustsTrace(r *http.Request) bool {
 	peer := remote.Address(r.RemoteAddr)
 	return s.rate.Proxies.Has(peer) || peer.IsLoopback() && len(r.Header[remote.ForwardedFor]) == 0
 }

@@ -113,7 +113,7 @@ func (in *incoming) tunnelKey(rt *sitedef.Route) (string, error) {
 
 // open opens the tunnel, or attaches to it. ctx limits only this call. The caller must call detach,
 // after which the tunnel waits for another attachment unless it was closed.
-func (c *tunnelCall) open(ctx context.Context, s *served) (t *tunnel, detach func(), err error) {
+func (c *tunnelCall) open(ctx context.Context, s *servedSite) (t *tunnel, detach func(), err error) {
 	s.createBuckets(ctx)
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()

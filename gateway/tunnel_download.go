@@ -21,7 +21,7 @@ import (
 func (x *exchange) download(call tunnelCall) error {
 	call.options.Key, call.options.After, call.resumes = "", 0, false
 	out := newPatientWriter(x.w)
-	t, detach, err := call.open(x.r.Context(), x.served)
+	t, detach, err := call.open(x.r.Context(), x.servedSite)
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func (x *exchange) tunnelByEvents(rt *sitedef.Route, call tunnelCall) error {
 		return err
 	}
 	defer s.close()
-	t, detach, err := call.open(s.ctx, x.served)
+	t, detach, err := call.open(s.ctx, x.servedSite)
 	if mayResume(err) {
 		return err
 	}
@@ -58,7 +58,7 @@ func (x *exchange) tunnelByEvents(rt *sitedef.Route, call tunnelCall) error {
 		}
 		err = context.Cause(s.ctx)
 	}
-	if !errors.As(err, new(closing)) && !mayResume(err) && x.r.Context().Err() == nil {
+	if !errors.As(err, new(closeReason)) && !mayResume(err) && x.r.Context().Err() == nil {
 		_ = out.write(tunnelwire.AppendEvent(nil, "problem", endID, string(x.log().tunnelProblem(err)))) // else the client comes back for it
 	}
 	return nil

@@ -20,10 +20,10 @@ import (
 const maxUnconfirmed = 16
 
 // errGoodbye is the cause of a session whose client has ended the tunnel.
-var errGoodbye = closing{ws.Normal, "the client has ended the tunnel"}
+var errGoodbye = closeReason{ws.Normal, "the client has ended the tunnel"}
 
 // errAborted is the cause of a session whose client has aborted the tunnel.
-var errAborted = closing{ws.Normal, "the client has aborted the tunnel"}
+var errAborted = closeReason{ws.Normal, "the client has aborted the tunnel"}
 
 // serveNumbered speaks the subprotocol. The tunnel outlasts the connection, unless the client says goodbye.
 func (s *tunnelSocket) serveNumbered() {
@@ -50,7 +50,7 @@ func (s *tunnelSocket) serveNumbered() {
 	case cause == error(errGoodbye):
 		_ = s.tunnel.Close() // else the handler's own timeout ends it
 		s.log.closeSocket(s.conn, cause)
-	case errors.As(cause, new(closing)) || mayResume(cause):
+	case errors.As(cause, new(closeReason)) || mayResume(cause):
 		s.log.closeSocket(s.conn, cause)
 	default:
 		_ = s.conn.Write(eventdata.JSON(tunnelwire.Notice{Problem: s.log.tunnelProblem(cause)}), false) // the close code tells too

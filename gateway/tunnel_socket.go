@@ -18,7 +18,7 @@ import (
 )
 
 // errTunnelEnded is the cause of a session whose tunnel has ended well.
-var errTunnelEnded = closing{ws.Normal, ""}
+var errTunnelEnded = closeReason{ws.Normal, ""}
 
 // tunnelSocket joins a WebSocket to a tunnel.
 type tunnelSocket struct {
@@ -53,7 +53,7 @@ func (x *exchange) tunnelBySocket(rt *sitedef.Route, call tunnelCall) error {
 		return nil
 	}
 	s := &tunnelSocket{guardedConn: session, log: x.log(), conn: conn}
-	t, detach, err := call.open(s.ctx, x.served)
+	t, detach, err := call.open(s.ctx, x.servedSite)
 	if err != nil {
 		s.end(err)
 	} else {

@@ -107,8 +107,8 @@ func (x *exchange) markFiles(stream string, e *event.Event) {
 	e.Extensions[managers.FilesAttribute] = event.String(x.upload.Key)
 }
 
-// offer is the files of a request, while handlers may read them.
-type offer struct {
+// fileOffer is the files of a request, while handlers may read them.
+type fileOffer struct {
 	result  chan error    // gets one value, when the offer has ended and the spool is free
 	reading chan struct{} // gets a value whenever a handler reads
 	// end withdraws the files, and returns when the spool is free. Call it before the client gets the request's
@@ -122,15 +122,15 @@ var errOfferEnded = errors.New("the offer has ended")
 // offerFiles lets handlers read the files while await runs, and then frees the spool. That may be long
 // after the client has left, because the request stays open. The offer's result is that of await.
 // The context of await ends if no handler reads for unreadTime. The error is errStopping.
-func (x *exchange) offerFiles(await func(context.Context) error) (*offer, error) {
+func (x *exchange) offerFiles(await func(context.Context) error) (*fileOffer, error) {
 	if err := x.tasks.begin(); err != nil {
 		return nil, err
 	}
-	u, s, id := x.upload, x.served, x.id
+	u, s, id := x.upload, x.servedSite, x.id
 	x.upload = nil
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(s.tasks.ctx))
 	drop := func() { cancel(nil) }
-	o := &offer{result: make(chan error, 1), reading: make(chan struct{}, 1), end: sync.OnceFunc(func() {
+	o := &fileOffer{result: make(chan error, 1), reading: make(chan struct{}, 1), end: sync.OnceFunc(func() {
 		cancel(errOfferEnded)
 		u.Close()
 	})}
@@ -237,12 +237,12 @@ func (x *exchange) offerUntilAnswered(request event.Position) error {
 // endLateOffer frees the spool of an answered request, if this gateway still holds its files.
 func (h *Handler) endLateOffer(request event.Position) {
 	if files, held := h.lateOffers.Load(request); held {
-		files.(*offer).end()
+		files.(*fileOffer).end()
 	}
 }
 
 // bodyLimit returns the largest body that a request may have. A form may turn its POST into another method.
-func (s *served) bodyLimit(r *http.Request) int64 {
+func (s *servedSite) bodyLimit(r *http.Request) int64 {
 	limit := int64(limits.MaxBody)
 	if !s.site.TakesFiles || r.Body == http.NoBody {
 		return limit

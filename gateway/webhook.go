@@ -125,7 +125,7 @@ func (h *Handler) keysOf(w *sitedef.Webhook) (webhook.Keys, error) {
 }
 
 // checkSecrets tells the operator of missing secrets before the first webhook comes.
-func (s *served) checkSecrets() {
+func (s *servedSite) checkSecrets() {
 	for _, rt := range s.site.Routes {
 		if rt.Webhook == nil {
 			continue

@@ -14,9 +14,9 @@ const (
 	workBytes = 32 << 20
 )
 
-// spareMemory gives memory back to the system when a node rests after work. Go's collector keeps
+// memoryReleaser gives memory back to the system when a node rests after work. Go's collector keeps
 // a reserve for work to come.
-type spareMemory struct {
+type memoryReleaser struct {
 	allocated func() uint64 // bytes since the process began
 	release   func()
 
@@ -24,12 +24,12 @@ type spareMemory struct {
 	last, released uint64 // allocated at the last look, and at the last release
 }
 
-func newSpareMemory() *spareMemory {
-	return &spareMemory{allocated: allocatedBytes, release: debug.FreeOSMemory, looked: time.Now()}
+func newMemoryReleaser() *memoryReleaser {
+	return &memoryReleaser{allocated: allocatedBytes, release: debug.FreeOSMemory, looked: time.Now()}
 }
 
 // look is to be called about once a second.
-func (m *spareMemory) look(now time.Time) {
+func (m *memoryReleaser) look(now time.Time) {
 	if now.Sub(m.looked) < restInterval {
 		return
 	}

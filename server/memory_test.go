@@ -8,7 +8,7 @@ import (
 func TestMemoryIsGivenBackAfterWork(t *testing.T) {
 	t.Parallel()
 	now, allocated, releases := time.Now(), uint64(0), 0
-	m := &spareMemory{allocated: func() uint64 { return allocated }, release: func() { releases++ }, looked: now}
+	m := &memoryReleaser{allocated: func() uint64 { return allocated }, release: func() { releases++ }, looked: now}
 	for i, step := range []struct {
 		after time.Duration
 		bytes uint64 // allocated meanwhile

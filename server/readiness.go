@@ -19,7 +19,7 @@ const (
 func (s *Server) watchReady(ctx context.Context) {
 	ticker := time.NewTicker(readyInterval)
 	defer ticker.Stop()
-	memory := newSpareMemory()
+	memory := newMemoryReleaser()
 	state := readiness{logger: s.logger}
 	for {
 		memory.look(time.Now())

@@ -111,13 +111,13 @@ func (h *Handler) render(name string, data any) string {
 	return html
 }
 
-// begun tells whether a download has written anything.
-type begun struct {
+// downloadWriter tells whether a download has written anything.
+type downloadWriter struct {
 	http.ResponseWriter
 	written bool
 }
 
-func (b *begun) Write(p []byte) (int, error) {
+func (b *downloadWriter) Write(p []byte) (int, error) {
 	b.written = true
 	return b.ResponseWriter.Write(p)
 }
@@ -134,7 +134,7 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 	if err == nil && !found {
 		err = event.Errorf(event.CodeNotFound, "the console has no download %q", r.PathValue("name"))
 	}
-	out := &begun{ResponseWriter: w}
+	out := &downloadWriter{ResponseWriter: w}
 	if err == nil {
 		w.Header().Set("Content-Disposition", "attachment")
 		w.Header().Set("Content-Type", "application/octet-stream")
