@@ -21,26 +21,20 @@ import (
 // ids.MaxRecordedCalls calls always fit.
 const maxCallBytes = 72_000
 
-// idRecording holds back the steps whose effect ids are not in the history yet.
-type idRecording struct {
-	stored chan struct{} // closed when the history has these ids; nil if no task waits for them
-	due    bool          // the hashes must be committed now, even if there is nothing else to commit
-}
-
 // recordIDs adds the hashes of new effect ids to the run's next commit. It attaches the hashes to the last input,
 // because a retry of the run keeps that event.
-func (r *live) recordIDs(a *run.Advance) {
-	m := r.m
+func (d *driver) recordIDs(a *run.Advance) {
+	m := d.m
 	place := carrierOf(a.Records)
-	sharesCommit := place >= 0 || r.beginsByWaiting(a) && len(r.h.slots) < cap(r.h.slots)
-	if !sharesCommit && !r.recording.due && !m.answers.due {
+	sharesCommit := place >= 0 || d.beginsByWaiting(a) && d.attempts.HasFreeSlot()
+	if !sharesCommit && !d.idsDue && !m.answers.due {
 		return
 	}
-	r.recording.due, m.answers.due = false, false
+	d.idsDue, m.answers.due = false, false
 	for i, words := range m.formatCalls(m.takeUnrecorded()) {
 		if place < 0 || i > 0 {
 			place = max(place, 0)
-			a.Records = slices.Insert(a.Records, place, idsRecord(r.h.clock.Now()))
+			a.Records = slices.Insert(a.Records, place, idsRecord(d.clock.Now()))
 		}
 		a.Records[place].AddWords(words)
 	}
@@ -124,52 +118,4 @@ func (m *machine) takeUnrecorded() (calls []ids.RecordedCall) {
 	}
 	c.unrecorded = c.unrecorded[:0]
 	return calls
-}
-
-// holdUntilStored makes a new task wait for the commit of the ids that the history still lacks.
-func (r *live) holdUntilStored(t *task) {
-	switch {
-	case len(r.m.ids.unrecorded) == 0:
-	case t.attached: // an older host has begun the step without its id
-		r.recording.due = true
-	default:
-		if r.recording.stored == nil {
-			r.recording.stored = make(chan struct{})
-		}
-		t.idStored = r.recording.stored
-	}
-}
-
-// awaitStoredID is called when the attempt has a slot. It asks for the commit of the step's id, and waits for that
-// commit. It reports false if the attempt is canceled first.
-func (t *task) awaitStoredID() bool {
-	if t.idStored == nil {
-		return true
-	}
-	r := t.r
-	r.post(func() { r.recording.due = r.recording.due || t.idStored == r.recording.stored })
-	select {
-	case <-t.idStored:
-	case <-t.ctx.Done():
-	}
-	return !t.endsUnbegun()
-}
-
-// releaseStored lets the held tasks begin, if the history has all ids. Call it only when all records are committed.
-func (r *live) releaseStored() {
-	if r.recording.stored != nil && len(r.m.ids.unrecorded) == 0 {
-		close(r.recording.stored)
-		r.recording.stored = nil
-	}
-}
-
-// dropHeld is called before a replay. It drops the held tasks, because the code may then give their numbers to other steps.
-func (r *live) dropHeld() {
-	for seq, t := range r.tasks {
-		if t.idStored != nil && t.idStored == r.recording.stored {
-			delete(r.tasks, seq)
-			t.drop()
-		}
-	}
-	r.recording.stored = nil
 }

@@ -20,14 +20,6 @@ import (
 	"github.com/edri-io/edri/internal/format/run"
 )
 
-// CheckEnv names the environment variable that `edri workflow check -- PROGRAM` sets. Its value is a folder of
-// histories, which Runner.Run replays instead of executing runs.
-//
-// If the variable is set, nothing that the program does through edri's packages reaches a cluster. Managers do not
-// run, and a client finds an empty cluster that accepts each change and keeps none. The program is ended once its
-// histories are replayed.
-const CheckEnv = checking.Env
-
 const (
 	// nextWithin is how long the program has to start another Runner, if some histories have no result yet.
 	nextWithin = 5 * time.Second
@@ -37,7 +29,7 @@ const (
 
 // checkInstead replays the histories in a folder, and schedules the exit of the process. It writes each result to
 // the file CheckResults. Its error only counts the failures, because `edri workflow check` prints the details.
-func (r *Runner) checkInstead(check *checking.Check) error {
+func checkInstead(check *checking.Check, code []*definition) error {
 	check.Begin()
 	dir, next := check.Folder, nextWithin
 	defer func() { check.Done(next) }()
@@ -45,14 +37,14 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 	if _, err := addResults(filepath.Join(dir, run.CheckResults), nil); err != nil {
 		return fmt.Errorf("write results of a check: %w", err)
 	}
-	names := make([]string, len(r.defs))
-	for i, d := range r.defs {
+	names := make([]string, len(code))
+	for i, d := range code {
 		names[i] = d.name
 	}
 	if err := checking.AddServed(dir, names); err != nil {
 		return fmt.Errorf("write results of a check: %w", err)
 	}
-	files, results, err := r.replayFolder(dir)
+	files, results, err := replayFolder(dir, code)
 	if err != nil {
 		return fmt.Errorf("read histories: %w", err)
 	}
@@ -78,11 +70,7 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 
 // replayFolder replays the histories that the runner has code for. The returned count includes all histories in the
 // folder, because another runner of the program may have code for the others.
-func (r *Runner) replayFolder(dir string) (files int, results []run.CheckResult, err error) {
-	code := make([]Defined, len(r.defs))
-	for i, d := range r.defs {
-		code[i] = d
-	}
+func replayFolder(dir string, code []*definition) (files int, results []run.CheckResult, err error) {
 	err = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || filepath.Ext(path) != ".jsonl" {
 			return err
@@ -137,8 +125,7 @@ func addResults(path string, results []run.CheckResult) (known int, err error) {
 	return len(seen), nil
 }
 
-// ReadHistory reads a history as `edri workflow history ID -o jsonl` writes it: events in
-// JSON, one after the other, or an array of them.
+// ReadHistory implements workflows.ReadHistory.
 func ReadHistory(r io.Reader) ([]event.Recorded, error) {
 	in := bufio.NewReader(r)
 	d := json.NewDecoder(in)
@@ -178,30 +165,8 @@ func ReadHistory(r io.Reader) ([]event.Recorded, error) {
 	}
 }
 
-// CheckRecorded calls Check for each *.jsonl file in a folder and its subfolders, with the code of
-// the history's type and version. `edri workflow check --dir` writes such files. The error joins
-// the errors of all files; missing code is an error too. CheckRecorded returns the number of files,
-// so that a test can fail if there are none.
-func CheckRecorded(dir string, code ...Defined) (files int, err error) {
-	var errs []error
-	walk := func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || filepath.Ext(path) != ".jsonl" {
-			return err
-		}
-		files++
-		if _, err := checkFile(path, code); err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", path, err))
-		}
-		return nil
-	}
-	if err := filepath.WalkDir(dir, walk); err != nil {
-		return files, fmt.Errorf("read histories: %w", err)
-	}
-	return files, errors.Join(errs...)
-}
-
 // checkFile replays the history in a file. It reports whether the run needs the answers in the file's folder.
-func checkFile(path string, code []Defined) (answered bool, _ error) {
+func checkFile(path string, code []*definition) (answered bool, _ error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return false, err
@@ -222,7 +187,7 @@ func checkFile(path string, code []Defined) (answered bool, _ error) {
 		}
 	}
 	for _, d := range code {
-		if def := d.definition(); def.name == began.Type && def.version == began.Version {
+		if d.name == began.Type && d.version == began.Version {
 			return checkAnswered(d, history, filepath.Dir(path))
 		}
 	}
@@ -232,10 +197,10 @@ func checkFile(path string, code []Defined) (answered bool, _ error) {
 var errNoCode = errors.New("there is no code")
 
 // checkAnswered is like Check, but applies the answers in a folder as the cluster would.
-func checkAnswered(d Defined, history []event.Recorded, dir string) (answered bool, _ error) {
+func checkAnswered(d *definition, history []event.Recorded, dir string) (answered bool, _ error) {
 	const mostRounds = 100
 	for round := 0; ; round++ {
-		failed := Check(d, history)
+		failed := checkHistory(d, history)
 		diverged, ok := errors.AsType[*Divergence](failed)
 		if !ok || run.Question(diverged) == nil || round == mostRounds {
 			return round > 0, failed
@@ -273,4 +238,23 @@ func withAnswers(history []event.Recorded, decided changes.Answered) []event.Rec
 	e := event.Recorded{Stream: last.Stream, Revision: last.Revision + 1}
 	e.Type, e.Time, e.Data = HistoryPrefix+KindChangesAnswered, last.Time, decided.Encode()
 	return append(history, e)
+}
+
+// checkFolder implements workflows.CheckRecorded.
+func checkFolder(dir string, code []*definition) (files int, err error) {
+	var errs []error
+	walk := func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || filepath.Ext(path) != ".jsonl" {
+			return err
+		}
+		files++
+		if _, err := checkFile(path, code); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", path, err))
+		}
+		return nil
+	}
+	if err := filepath.WalkDir(dir, walk); err != nil {
+		return files, fmt.Errorf("read histories: %w", err)
+	}
+	return files, errors.Join(errs...)
 }

@@ -5,18 +5,14 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/run/errortext"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
-
-// Child is a run that this run started.
-type Child[Out any] struct {
-	Future[Out]
-	ID string
-}
 
 // ChildOptions say how a child run is started. The zero ChildOptions are the defaults. Invalid
 // options fail the child, with ErrorInvalid or ErrorTooLarge.
@@ -37,52 +33,32 @@ type ChildOptions struct {
 	Priority       int            // priority in queues; 0 means this run's priority
 }
 
-// RunChild starts a run and waits for its result. An error is an *Error.
-func (f *Function[In, Out]) RunChild(ctx Context, in In, options ...ChildOptions) (Out, error) {
-	return f.StartChild(ctx, in, options...).Get(ctx)
-}
-
-// StartChild starts a child run, with the workflow's current version for new runs. If ctx is
-// canceled, the child is asked to end. Its result is still whatever it returns.
-func (f *Function[In, Out]) StartChild(ctx Context, in In, options ...ChildOptions) *Child[Out] {
-	var with ChildOptions
-	if len(options) > 0 {
-		with = options[0]
-	}
-	return startChild[Out](ctx, f.def.name, in, with)
-}
-
-// StartChildNamed is StartChild for a workflow that is known by its name only. Use it for a
-// workflow in another program, or for one that starts itself.
-func StartChildNamed[Out any](ctx Context, workflow string, in any, options ChildOptions) *Child[Out] {
-	return startChild[Out](ctx, workflow, in, options)
-}
-
-func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions) *Child[Out] {
+// startChild starts a child run, and returns its operation and its ID.
+func startChild(ctx Context, workflow string, in any, with ChildOptions) (_ *op, id string) {
 	m := ctx.s.m
 	m.enterChanging()
 	o := m.open(ctx.s, opChild, workflow)
-	child := &Child[Out]{Future: Future[Out]{o}, ID: with.ID}
+	id = with.ID
 	switch {
-	case child.ID != "":
+	case id != "":
 	case with.OnClose == CloseAbandon:
-		child.ID = m.lastingIDOf(KindChildStarted, o.seq)
+		id = m.lastingIDOf(KindChildStarted, o.seq)
 	default:
-		child.ID = m.idOf(o.seq)
+		id = m.idOf(o.seq)
 	}
 	if o.done {
-		return child
+		return o, id
 	}
 	input, err := m.encodeSent("input of workflow "+workflow, in, lossless.OwnType)
 	start := Start{
-		ID: child.ID, Type: workflow, Input: input, Reuse: with.Reuse, Conflict: with.Conflict,
+		ID: id, Type: workflow, Input: input, Reuse: with.Reuse, Conflict: with.Conflict,
 		Delay: with.Delay, Timeout: with.Timeout, Attributes: with.Attributes, Priority: with.Priority,
 	}
 	if err == nil && with.Memo != nil {
 		start.Memo, err = m.encodeSent("memo of workflow "+workflow, with.Memo, lossless.OwnType)
 	}
 	if err == nil && with.OnClose != "" && !run.IsChosen(with.OnClose) {
-		err = run.Invalid("what becomes of child %s: there is no policy %q", child.ID, with.OnClose)
+		err = run.Invalid("what becomes of child %s: there is no policy %q", id, with.OnClose)
 	}
 	if err == nil && !m.replay.recorded(KindChildStarted, o.seq) {
 		err = m.inheritMemo(&start)
@@ -90,16 +66,16 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	}
 	if err != nil {
 		o.resolve(nil, err)
-		return child
+		return o, id
 	}
 	if m.settles() {
 		with.OnClose = cmp.Or(with.OnClose, CloseDefault)
 	}
 	with.OnClose = cmp.Or(with.OnClose, CloseTerminate)
 	m.identify(o, input, with.ID)
-	data := run.MustMarshal(run.ChildRecord{Seq: o.seq, ID: child.ID, Type: workflow, OnClose: with.OnClose, Compensation: o.compensates()})
+	data := run.MustMarshal(run.ChildRecord{Seq: o.seq, ID: id, Type: workflow, OnClose: with.OnClose, Compensation: o.compensates()})
 	m.emitOpen(o, KindChildStarted, data, run.StartChild{Seq: o.seq, Start: start, OnClose: with.OnClose, WaitForID: m.settles()})
-	return child
+	return o, id
 }
 
 // idOf returns the default ID of a child or spawned run. seq is the number of the operation that starts it.
@@ -140,14 +116,6 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// Cancel asks the child run to end.
-func (c *Child[Out]) Cancel(ctx Context, reason string) {
-	c.o.m.enterChanging()
-	if !c.o.done && !c.o.canceled {
-		c.o.cancel(run.Cancellation(reason))
-	}
-}
-
 func (m *machine) applyChild(in input, c run.ChildEnded) {
 	o := m.find(in, c.Seq, opChild)
 	if o == nil {
@@ -183,17 +151,26 @@ func endError(what string, status Status, err *Error) *Error {
 	return e
 }
 
-// ClosePolicy says what happens to a child when its parent ends.
-type ClosePolicy = run.ClosePolicy
+// CancelChild asks a child run to end.
+func (o *op) CancelChild(reason string) {
+	o.m.enterChanging()
+	if !o.done && !o.canceled {
+		o.cancel(run.Cancellation(reason))
+	}
+}
 
-// When a parent ends, its child can be terminated, canceled or left running. If the parent continues as new, the
-// next run does not inherit the children.
-const (
-	CloseTerminate = run.CloseTerminate // the child is terminated; the default before 0.7
-	CloseCancel    = run.CloseCancel
-	CloseAbandon   = run.CloseAbandon
-	// CloseDefault is how a run records a child that has no close policy. A parent that
-	// succeeds waits for the child, a terminated parent terminates it, and any other ending cancels it. To get it,
-	// leave ChildOptions.OnClose empty.
-	CloseDefault = run.CloseDefault
-)
+// inheritMemo copies the fields that Options.Inherit names from this run's memo (its JSON metadata) to the
+// memo of a child or a spawned run.
+func (m *machine) inheritMemo(start *Start) error {
+	members := jsonvalue.Members(m.begun.Memo, m.def.options.Inherit)
+	if len(members) == 0 {
+		return nil
+	}
+	var own map[string]json.RawMessage
+	if len(start.Memo) > 0 && json.Unmarshal(start.Memo, &own) != nil {
+		return run.Invalid("memo of workflow %s: must be an object, because it inherits members of this run's memo", start.Type)
+	}
+	maps.Copy(members, own)
+	start.Memo = run.MustMarshal(members)
+	return nil
+}

@@ -60,7 +60,7 @@ func (s *scope) failure() error {
 	return s.err
 }
 
-// WithCancel returns a child context and a function that cancels it.
+// WithCancel implements workflows.WithCancel.
 func WithCancel(ctx Context) (_ Context, cancel func()) {
 	m := ctx.s.m
 	m.enter()
@@ -71,11 +71,7 @@ func WithCancel(ctx Context) (_ Context, cancel func()) {
 	}
 }
 
-// WithTimeout returns a context that is canceled after d, or earlier by cancel. The cluster keeps
-// the timer, so it survives crashes. If the timer cannot be set, for example for more than 100
-// years, the context is canceled at once and Err says why.
-//
-// A step that is under way is only asked to end, and the workflow still gets its result. See WithHardTimeout.
+// WithTimeout implements workflows.WithTimeout.
 func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	m := ctx.s.m
 	m.enterChanging()
@@ -100,13 +96,7 @@ func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	}
 }
 
-// WithDeadline is like WithTimeout, with a deadline on the run's clock; see Now.
-func WithDeadline(ctx Context, t time.Time) (_ Context, cancel func()) {
-	return WithTimeout(ctx, t.Sub(Now(ctx)))
-}
-
-// WithoutCancel returns a context of the same run that is not canceled with ctx. Use it for
-// cleanup.
+// WithoutCancel implements workflows.WithoutCancel.
 func WithoutCancel(ctx Context) Context {
 	ctx.s.m.enter()
 	return Context{&scope{m: ctx.s.m}}
@@ -117,5 +107,33 @@ func (m *machine) finishScope(parent, s *scope, why *Error) {
 	s.cancel(why)
 	if i := slices.Index(parent.children, s); i >= 0 {
 		parent.children = slices.Delete(parent.children, i, i+1)
+	}
+}
+
+// WithHardTimeout implements workflows.WithHardTimeout.
+func WithHardTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
+	limited, cancel := WithTimeout(ctx, d)
+	if timer := limited.s.deadline; timer != nil {
+		cancelScope := timer.then
+		timer.then = func() {
+			cancelScope()
+			if timer.err == nil {
+				limited.s.timeOutSteps()
+			}
+		}
+	}
+	return limited, cancel
+}
+
+// timeOutSteps marks all unfinished steps of a canceled Context as timed out, so that the run waits only
+// briefly for them. This includes steps that were canceled earlier.
+func (s *scope) timeOutSteps() {
+	for _, o := range s.m.openSteps() {
+		for outer := o.scope; outer != nil && !o.timedOut; outer = outer.parent {
+			if outer == s {
+				o.timedOut = true
+				s.m.todo = append(s.m.todo, o)
+			}
+		}
 	}
 }

@@ -41,9 +41,9 @@ type coroutines struct {
 	abandoned chan struct{}
 	mu        sync.Mutex
 	stuck     bool // a coroutine timed out; the scheduling goroutine is the only writer, and may read without mu
-	// onStuck is called when a coroutine gets stuck. onGone is called when the last abandoned coroutine has
-	// exited. Both may be nil.
-	onStuck, onGone func()
+	// stuckCount is raised when a coroutine gets stuck, and lowered when the last abandoned coroutine has exited. It
+	// may be nil.
+	stuckCount *atomic.Int64
 
 	// panicked is called when a coroutine panics, unless the coroutine is read-only.
 	panicked func(text string, stack []byte)
@@ -156,8 +156,8 @@ func (s *coroutines) run(co *coroutine) {
 		s.mu.Lock()
 		s.stuck = true
 		s.mu.Unlock()
-		if s.onStuck != nil {
-			s.onStuck()
+		if s.stuckCount != nil {
+			s.stuckCount.Add(1)
 		}
 		close(s.abandoned)
 	}
@@ -214,8 +214,8 @@ func (co *coroutine) giveBack() bool {
 			return false
 		}
 	}
-	if s.onGone != nil {
-		s.onGone()
+	if s.stuckCount != nil {
+		s.stuckCount.Add(-1)
 	}
 	return false
 }

@@ -13,10 +13,6 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// Function is one version of a workflow's code: a Go function from In to Out. Both are
-// kept as JSON.
-type Function[In, Out any] struct{ def *definition }
-
 // Options are the optional settings of a workflow. The zero Options are the defaults.
 type Options struct {
 	Description string // shown to operators
@@ -51,9 +47,6 @@ type Options struct {
 	Around []managers.Middleware
 }
 
-// Defined is a Function with any type parameters.
-type Defined interface{ definition() *definition }
-
 // definition is a Function without its type parameters.
 type definition struct {
 	name    string
@@ -66,35 +59,6 @@ type definition struct {
 	// worker runs the workflow's code if that code is in another language, and is then used instead of
 	// definition.call. It is nil for Go code.
 	worker foreign.Worker
-}
-
-// Define defines one version of a workflow. Versions count from 1. One Runner can have several
-// versions of a workflow. Each run stays with the version that it was started with.
-//
-// The workflow's code must be deterministic: with the same input, and the same results from this package, it makes the
-// same calls to this package in the same order. All that varies (time, randomness, the order of maps, goroutines,
-// anything outside) belongs in steps, or comes from this package: Now, Random, NewID, Go.
-func Define[In, Out any](name string, version uint32, code func(Context, In) (Out, error), options ...Options) *Function[In, Out] {
-	d := &definition{name: name, version: version, input: reflect.TypeFor[In]()}
-	if len(options) > 0 {
-		d.options = options[0]
-	}
-	if d.err = d.check(); d.err == nil && code == nil {
-		d.err = event.Errorf(event.CodeInvalid, "workflow %s: has no code; pass a function to Define", name)
-	}
-	d.options.declareKey()
-	d.call = func(ctx Context, input json.RawMessage) (json.RawMessage, error) {
-		var in In
-		if err := decode(input, &in); err != nil {
-			return nil, ctx.s.m.cannotDecode(foreign.OfOther, "input of workflow "+name, err)
-		}
-		out, err := code(ctx, in)
-		if err != nil {
-			return nil, err
-		}
-		return ctx.s.m.encodeSent("result of workflow "+name, out, lossless.OwnType)
-	}
-	return &Function[In, Out]{d}
 }
 
 // declareKey declares the search attribute that KeyAttribute names as a string, unless Attributes already declares it.
@@ -117,22 +81,33 @@ func (d *definition) check() error {
 	return err
 }
 
-func (d *definition) definition() *definition { return d }
-
-func (f *Function[In, Out]) definition() *definition { return f.def }
-
-// Name returns the workflow's name.
-func (f *Function[In, Out]) Name() string { return f.def.name }
-
-// Version returns the version that was passed to Define.
-func (f *Function[In, Out]) Version() uint32 { return f.def.version }
-
 // forCluster returns the definition in the form that is sent to the cluster.
-func (d *definition) forCluster() Definition {
-	return Definition{
+func (d *definition) forCluster() run.Definition {
+	return run.Definition{
 		Name: d.name, Version: d.version, Description: d.options.Description,
 		Attributes:   d.options.Attributes,
 		RetentionAge: d.options.RetentionAge, RetentionCount: d.options.RetentionCount,
 		Queue: d.options.Queue, KeyAttribute: d.options.KeyAttribute,
 	}
+}
+
+// newDefinition implements workflows.Define.
+func newDefinition[In, Out any](name string, version uint32, code func(Context, In) (Out, error), options Options) *definition {
+	d := &definition{name: name, version: version, options: options, input: reflect.TypeFor[In]()}
+	if d.err = d.check(); d.err == nil && code == nil {
+		d.err = event.Errorf(event.CodeInvalid, "workflow %s: has no code; pass a function to Define", name)
+	}
+	d.options.declareKey()
+	d.call = func(ctx Context, input json.RawMessage) (json.RawMessage, error) {
+		var in In
+		if err := decode(input, &in); err != nil {
+			return nil, ctx.s.m.cannotDecode(foreign.OfOther, "input of workflow "+name, err)
+		}
+		out, err := code(ctx, in)
+		if err != nil {
+			return nil, err
+		}
+		return ctx.s.m.encodeSent("result of workflow "+name, out, lossless.OwnType)
+	}
+	return d
 }

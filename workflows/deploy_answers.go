@@ -14,23 +14,6 @@ import (
 	"github.com/edri-io/edri/internal/format/run/unfinished"
 )
 
-// Work says whether a call in new code means the work of the unfinished call that a run's history records.
-type Work = run.Work
-
-// These are the answers that a person can give about a changed call.
-const (
-	// SameWork lets a step keep its effect id. A request, a child or a wait for an event continues as it was recorded.
-	SameWork = run.SameWork
-	// OtherWork drops the recorded call and cancels a recorded child. The code's call then starts as new work.
-	OtherWork = run.OtherWork
-	// UnknownWork withdraws an earlier answer.
-	UnknownWork = run.UnknownWork
-)
-
-// ChangeAnswer tells the runs of a workflow how to treat their unfinished calls with one name, if new code changes,
-// renames or drops these calls. Without an answer, the run is paused.
-type ChangeAnswer = run.ChangeAnswer
-
 // The history has the answers in events of the kind KindChangesAnswered. A replay reads them first, because they
 // change the meaning of earlier events:
 //

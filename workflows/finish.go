@@ -13,17 +13,10 @@ import (
 	"github.com/edri-io/edri/internal/format/run/unfinished"
 )
 
-// ContinueAsNew returns a special error for the workflow's function to return. It ends the run and starts a new one
-// with the same ID and the given input, which keeps histories short. The new run gets the memo, the attributes, all
-// unreceived signals, and the updates whose handlers have not begun (see DrainUpdates). The value must have the
-// workflow's input type. An input of up to 956 KiB always fits.
-//
-// The registered compensations are dropped. To undo earlier work, the new run must call Compensate again. If you join
-// the special error with other errors, the run is paused.
+// ContinueAsNew implements workflows.ContinueAsNew.
 func ContinueAsNew(in any) error { return &run.Continuation{Input: in} }
 
-// ContinueAsVersion is ContinueAsNew with another version of the workflow's code. The value must have that
-// version's input type.
+// ContinueAsVersion implements workflows.ContinueAsVersion.
 func ContinueAsVersion(version uint32, in any) error {
 	return &run.Continuation{Input: in, Version: version}
 }
@@ -40,9 +33,7 @@ func isJoined(err error) bool {
 	return len(inner) > 1 || len(inner) == 1 && isJoined(inner[0])
 }
 
-// Compensate registers a function that is called if the workflow's function returns an error. Use it to reverse a
-// completed step. Compensations run in reverse order, each with a context that is not canceled. If one fails, the
-// others still run, and the run's error reports the failure. ContinueAsNew drops the compensations.
+// Compensate implements workflows.Compensate.
 func Compensate(ctx Context, undo func(Context) error) {
 	m := ctx.s.m
 	m.enterChanging()

@@ -21,26 +21,6 @@ import (
 // SDK answers with commands, and the worker calls the ordinary Go API for each command. So histories, replay and
 // limits are the same as for Go code.
 
-// DefineForeign defines a workflow whose code is in another language. It is for edri's own workflow host,
-// to which the SDKs connect. Other programs use Define.
-func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
-	options := Options{
-		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
-		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute, RecordInputs: w.RecordInputs, ExpectedErrors: w.ExpectedErrors,
-		Inherit: w.Inherit, GracePeriod: w.GracePeriodMs.Duration(),
-	}
-	if len(w.Attributes) > 0 {
-		options.Attributes = make(map[string]AttributeType, len(w.Attributes))
-	}
-	for name, typ := range w.Attributes {
-		options.Attributes[name] = AttributeType(typ)
-	}
-	options.declareKey()
-	d := &definition{name: w.Name, version: w.Version, options: options, input: reflect.TypeFor[json.RawMessage](), worker: worker}
-	d.err = d.check()
-	return d
-}
-
 // refusalBytes estimates the memory for the error of one refused operation. It covers the copy in foreignCode.news
 // and the copy in the encoded message to the SDK.
 const refusalBytes = 1 << 10
@@ -300,4 +280,23 @@ func valueOf(raw json.RawMessage) any {
 		return struct{}{}
 	}
 	return raw
+}
+
+// newForeignDefinition implements workflows.DefineForeign.
+func newForeignDefinition(w foreign.Workflow, worker foreign.Worker) *definition {
+	options := Options{
+		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
+		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute, RecordInputs: w.RecordInputs, ExpectedErrors: w.ExpectedErrors,
+		Inherit: w.Inherit, GracePeriod: w.GracePeriodMs.Duration(),
+	}
+	if len(w.Attributes) > 0 {
+		options.Attributes = make(map[string]AttributeType, len(w.Attributes))
+	}
+	for name, typ := range w.Attributes {
+		options.Attributes[name] = AttributeType(typ)
+	}
+	options.declareKey()
+	d := &definition{name: w.Name, version: w.Version, options: options, input: reflect.TypeFor[json.RawMessage](), worker: worker}
+	d.err = d.check()
+	return d
 }

@@ -46,25 +46,25 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 			Queue: queueOf(do.Queue), Key: do.Key, Priority: do.Priority, RecordInput: do.RecordInput,
 		})
 		if do.NamedRetry != nil {
-			step.spec.namedRetry = new(retryOf(do.NamedRetry))
+			step.namedRetry = new(retryOf(do.NamedRetry))
 		}
 		if do.Digest != nil {
 			value = do.Digest
 		}
-		return step.Start(ctx, value).o
+		return startStep(ctx, step, value, lossless.ReaderOf[any]())
 	case "timer":
-		return After(ctx, do.Ms.Duration()).o
+		return startTimer(ctx, do.Ms.Duration())
 	case "grace":
 		return c.m.beginGrace()
 	case "request":
 		options := RequestOptions{Stream: do.Stream, Subject: do.Subject, Timeout: do.TimeoutMs.Duration(), Retry: retryOf(&do.Retry)}
-		return NewRequest[any, any](do.Name, options).Start(ctx, value).o
+		return startRequest(ctx, do.Name, options, value)
 	case "event":
 		match := Match{Type: do.Name, StreamPrefix: do.StreamPrefix, Values: c.matchValues(do), After: event.Position(do.After)}
 		if err := decodeOption("filter", do.Filter, &match.Filter); err != nil {
 			return c.refuse(opEvent, do.Name, err)
 		}
-		return NextEvent(ctx, match).o
+		return awaitEvent(ctx, match)
 	case "child":
 		options := ChildOptions{
 			ID: do.ID, Reuse: ReusePolicy(do.Reuse), Conflict: ConflictPolicy(do.Conflict), OnClose: ClosePolicy(do.OnClose),
@@ -73,7 +73,8 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 		if err := decodeOption("attributes", do.Attributes, (*lossless.Attributes)(&options.Attributes)); err != nil {
 			return c.refuse(opChild, do.Name, err)
 		}
-		return startChild[any](ctx, do.Name, value, options).o
+		o, _ := startChild(ctx, do.Name, value, options)
+		return o
 	case "spawn":
 		return c.spawn(do)
 	case "signal":
@@ -219,7 +220,7 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	case "peek":
 		m.signals()
 	case "take":
-		if _, ok, _ := (Channel[json.RawMessage]{m, do.Name}).take(); !ok {
+		if _, ok, _ := (channel[json.RawMessage]{m, do.Name}).take(); !ok {
 			panic(fmt.Sprintf("the run has no signal %.200q", do.Name))
 		}
 		c.shown--
@@ -287,4 +288,15 @@ func (c *foreignCode) answer(do *foreign.Command) {
 	}
 	result, err := run.Encode("result of update "+do.ID, valueOf(do.Value))
 	c.m.answer(do.ID, result, run.ToError(err))
+}
+
+// foreignStep returns a step whose function runs in the SDK.
+func foreignStep(c *foreignCode, name string, options StepOptions) *stepSpec {
+	return &stepSpec{
+		name: name, options: options, err: event.CheckName("step", name),
+		check: func(result json.RawMessage) error {
+			_, err := c.look("result", name, result)
+			return err
+		},
+	}
 }

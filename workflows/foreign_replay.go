@@ -74,7 +74,7 @@ func (c *foreignCode) restart() *foreignCode {
 	c.copy.Drop()
 	inputs := callInputs{strict: m.inputs.strict, protection: m.inputs.protection}
 	answers := newAnswers(m.answers.bySeq)
-	*m = machine{def: m.def, run: m.run, co: newCoroutines(0), ops: make(map[uint64]*op), replay: replay{undone: m.replay.undone, rules: m.replay.rules}, inputs: inputs}
+	*m = machine{def: m.def, run: m.run, logger: m.logger, co: newCoroutines(0), ops: make(map[uint64]*op), replay: replay{undone: m.replay.undone, rules: m.replay.rules}, inputs: inputs}
 	m.root, m.answers = &scope{m: m}, answers
 	m.code = newForeignCode(m, m.def.worker.Open())
 	return m.code

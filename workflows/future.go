@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,18 +9,25 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// Future is the result of an operation that may not have finished yet.
-type Future[T any] struct{ o *op }
-
-// Get waits for the result. An error is an *Error, even if ctx is canceled first.
-func (f *Future[T]) Get(ctx Context) (T, error) {
-	return f.get(ctx.s, f.o.m.enter())
+// Await implements workflows.Await.
+func Await(ctx Context, cond func() bool) error {
+	co := ctx.s.m.enterChanging()
+	defer func() { co.poll = false }()
+	for first := true; !cond(); first = false {
+		ctx.s.m.co.leaveIfAbandoned()
+		if ctx.s.isOver() {
+			return ctx.s.err
+		}
+		co.poll, co.idle = true, !first
+		co.park(nil)
+	}
+	return nil
 }
 
-// get implements Get. The caller has already checked that it runs on the coroutine co.
-func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
+// resultOf waits for an operation's result. The caller has already checked that it runs on a coroutine.
+func resultOf[T any](ctx Context, o *op) (T, error) {
 	var result T
-	o := f.o
+	s, co := ctx.s, o.m.co.current
 	if !o.isReady() {
 		if co.readOnly {
 			panic("a query or a validator must not change the run, nor wait")
@@ -28,9 +36,9 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 			co.unwinds = true
 			return result, o.m.unwinding.skippedError()
 		}
-		f.beginWait()
+		o.beginWait()
 		co.park(func() bool { return o.isReady() || s.isOver() && o.outlastsWait() })
-		f.endWait()
+		o.endWait()
 	}
 	if !o.isReady() {
 		return result, s.err
@@ -57,73 +65,74 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 	return result, nil
 }
 
-// Ready reports whether Get would not wait.
-func (f *Future[T]) Ready() bool {
-	if !f.o.m.enter().readOnly {
-		f.o.awaited = true // polling, for example in a condition of Await, counts as waiting
-		f.o.unreadSignal = ""
+// getResult implements Future.Get.
+func getResult[T any](ctx Context, o *op) (T, error) {
+	o.m.enter()
+	return resultOf[T](ctx, o)
+}
+
+// Ready implements Future.Ready.
+func (o *op) Ready() bool {
+	if !o.m.enter().readOnly {
+		o.awaited = true // polling, for example in a condition of Await, counts as waiting
+		o.unreadSignal = ""
 	}
-	return f.o.isReady()
+	return o.isReady()
 }
 
-func (f *Future[T]) ready() bool { return f.o.isReady() }
-
-func (f *Future[T]) failure() error {
-	f.o.readError()
-	return f.o.err
+func (o *op) beginWait() {
+	o.awaited, o.lostRace, o.givenUp = true, false, false
 }
 
-func (f *Future[T]) beginWait() {
-	f.o.awaited, f.o.lostRace, f.o.givenUp = true, false, false
+func (o *op) endWait() {
+	o.lostRace = !o.done
+	o.givenUp = o.lostRace && o.scope.err == nil
 }
 
-func (f *Future[T]) endWait() {
-	f.o.lostRace = !f.o.done
-	f.o.givenUp = f.o.lostRace && f.o.scope.err == nil
+// waitable is an operation, or else the signals with one name.
+type waitable struct {
+	o       *op
+	signals channel[struct{}]
 }
 
-// contender is an Awaitable that tracks when code waits for it. So an operation that loses a race, as in
-// First, is not reported as unfinished work.
-type contender interface {
-	beginWait()
-	endWait()
+// Waitable returns the operation in the form that FirstN and All take.
+func (o *op) Waitable() waitable { return waitable{o: o} }
+
+func (w waitable) ready() bool {
+	if w.o == nil {
+		return w.signals.ready()
+	}
+	return w.o.isReady()
 }
 
-func eachContender(of []Awaitable, f func(contender)) {
-	for _, a := range of {
-		if c, ok := a.(contender); ok {
-			f(c)
+// eachOp calls f for the operations in a list. They track when code waits for them, so that an operation that loses a
+// race is not reported as unfinished work.
+func eachOp(of []waitable, f func(*op)) {
+	for _, w := range of {
+		if w.o != nil {
+			f(w.o)
 		}
 	}
 }
 
-// Awaitable is a Future or a Channel.
-type Awaitable interface {
-	ready() bool
-	failure() error
-}
-
-// First waits until one of its arguments is ready, and returns its index. If several are ready, it
-// returns the lowest index. The others continue; cancel their context to stop them.
-//
-// To wait for a signal, pass its Channel. A coroutine that calls Receive takes the next signal even after it has lost.
-func First(ctx Context, of ...Awaitable) (int, error) {
-	ready, err := FirstN(ctx, 1, of...)
-	if err != nil {
-		return -1, err
+// signalsOf returns the names of the signals in a list.
+func signalsOf(of []waitable) (names []string) {
+	for _, w := range of {
+		if w.o == nil {
+			names = append(names, w.signals.name)
+		}
 	}
-	return ready[0], nil
+	return names
 }
 
-// FirstN waits until at least n of its arguments are ready. It returns the indexes of all ready
-// ones, in ascending order.
-func FirstN(ctx Context, n int, of ...Awaitable) ([]int, error) {
+// awaitFirstN implements workflows.FirstN.
+func awaitFirstN(ctx Context, n int, of ...waitable) ([]int, error) {
 	m := ctx.s.m
 	co := m.enterChanging()
 	if n > len(of) {
 		panic(fmt.Sprintf("waits for %d of %d", n, len(of)))
 	}
-	eachContender(of, contender.beginWait)
+	eachOp(of, (*op).beginWait)
 	enough := func() bool {
 		found := 0
 		for _, a := range of {
@@ -142,11 +151,11 @@ func FirstN(ctx Context, n int, of ...Awaitable) ([]int, error) {
 		co.park(func() bool { return s.isOver() || enough() })
 		co.signals = nil
 		if !enough() {
-			eachContender(of, contender.endWait)
+			eachOp(of, (*op).endWait)
 			return nil, s.err
 		}
 	}
-	eachContender(of, contender.endWait)
+	eachOp(of, (*op).endWait)
 	ready := make([]int, 0, n)
 	for i, a := range of {
 		if a.ready() {
@@ -156,46 +165,23 @@ func FirstN(ctx Context, n int, of ...Awaitable) ([]int, error) {
 	return ready, nil
 }
 
-// All waits until all its arguments are ready, even if some fail. It returns the first error, in
-// the order of the arguments.
-func All(ctx Context, of ...Awaitable) error {
-	if _, err := FirstN(ctx, len(of), of...); err != nil {
+// awaitAll implements workflows.All.
+func awaitAll(ctx Context, of ...waitable) error {
+	if _, err := awaitFirstN(ctx, len(of), of...); err != nil {
 		return err
 	}
 	var first error
 	for _, a := range slices.Backward(of) { // visit all, so that every error counts as read
-		if err := a.failure(); err != nil {
-			first = err
+		if a.o != nil {
+			a.o.readError()
+			first = cmp.Or(a.o.err, first)
 		}
 	}
 	return first
 }
 
-// Await waits until cond holds. cond is called whenever the run makes progress, and may only read
-// the code's variables.
-func Await(ctx Context, cond func() bool) error {
-	co := ctx.s.m.enterChanging()
-	defer func() { co.poll = false }()
-	for first := true; !cond(); first = false {
-		ctx.s.m.co.leaveIfAbandoned()
-		if ctx.s.isOver() {
-			return ctx.s.err
-		}
-		co.poll, co.idle = true, !first
-		co.park(nil)
-	}
-	return nil
-}
-
-// Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time, in the same
-// order on each replay. If f fails, the future has an *Error in which errors.Is and errors.As find f's error.
-//
-// If the workflow's function succeeds before f returns, f continues while it waits for steps,
-// requests or children, for at most Options.GracePeriod. Otherwise f is abandoned.
-//
-// If the workflow's function fails or the run is canceled, the function's context is canceled. The run then waits
-// for f's cleanup before it compensates.
-func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
+// startBranch implements workflows.Go.
+func startBranch[T any](ctx Context, f func(Context) (T, error)) *op {
 	m := ctx.s.m
 	m.enterChanging()
 	o := &op{m: m, scope: ctx.s, kind: opLocal, name: "coroutine", branch: m.currentBranch()}
@@ -214,5 +200,5 @@ func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 		o.value = value
 		o.resolve(nil, nil)
 	})
-	return &Future[T]{o}
+	return o
 }

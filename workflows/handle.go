@@ -1,44 +1,14 @@
 package workflows
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"strings"
-	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/run"
 )
-
-// StartOptions say how a run is started. The zero StartOptions are the defaults.
-type StartOptions struct {
-	// ID names the run. By default, a new ID is generated. If you set ID and ReuseNever, you can safely repeat a start
-	// that got no answer. The error code "exists" then means that the run was started before.
-	ID    string
-	Reuse ReusePolicy // whether the ID of an ended run may be used again
-	// Conflict says what happens if a run with this ID is in progress.
-	Conflict ConflictPolicy
-	// Delay is how long the run waits before its code is called.
-	Delay time.Duration
-	// Timeout is how long the run may take before it fails, not counting Delay; 0: no limit.
-	Timeout    time.Duration
-	Attributes map[string]any // searchable values, which the workflow must declare
-	Memo       any            // encoded as JSON; at most 32 KiB
-	// Correlation is the correlation id in each event of the run and of its effects. The default is the run's ID.
-	Correlation string
-	// Signal is the first signal of the new run. If the start uses an existing run, that run gets it.
-	// SignalOf.Message makes a Signal.
-	Signal *Signal
-	// Priority applies when the run, its steps or its children wait in a queue. It is 1 (highest) to 5, and 0 means 3.
-	Priority int
-	// Cause says why the run starts, and decides its effect ids; see Start.Cause. By default, the cause of
-	// a spawned run is the call that spawns it.
-	Cause string
-	// PassSignal gives Signal to the next run even if the existing run is canceled or times out. See Start.PassSignal.
-	PassSignal bool
-}
 
 // RunOf refers to a run whose result has the type Out.
 type RunOf[Out any] struct {
@@ -54,7 +24,8 @@ func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options 
 	if len(options) > 0 {
 		with = options[0]
 	}
-	s, err := f.def.start(in, with)
+	s, err := newStart(f.def.name, in, with)
+	err = cmp.Or(f.def.err, err)
 	if err == nil {
 		err = checkOutside("input of workflow "+f.def.name, in, lossless.ReaderOf[In]())
 	}
@@ -72,23 +43,6 @@ func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options 
 		run, _, err = c.StartRun(ctx, s)
 	}
 	return RunOf[Out]{c, run}, err
-}
-
-// start builds the Start for a run that is not a child.
-func (d *definition) start(in any, with StartOptions) (Start, error) {
-	s := Start{
-		ID: with.ID, Type: d.name, Reuse: with.Reuse, Conflict: with.Conflict, Delay: with.Delay, Timeout: with.Timeout,
-		Attributes: with.Attributes, Correlation: with.Correlation, Signal: with.Signal, Priority: with.Priority, Cause: with.Cause,
-		PassSignal: with.PassSignal,
-	}
-	err := d.err
-	if err == nil {
-		s.Input, err = encodeOutside("input of workflow "+d.name, in)
-	}
-	if err == nil && with.Memo != nil {
-		s.Memo, err = encodeOutside("memo of workflow "+d.name, with.Memo)
-	}
-	return s, err
 }
 
 // Attach returns a RunOf for the latest run with the ID. It does not contact the cluster.
@@ -118,15 +72,6 @@ func (r RunOf[Out]) Result(ctx context.Context) (Out, error) {
 	return decodeOutside[Out]("result of run "+r.run.ID, o.Result)
 }
 
-// encodeOutside encodes a value as JSON for a caller that is not workflow code, such as a client that starts a run.
-func encodeOutside(what string, v any) ([]byte, error) {
-	data, err := run.Encode(what, v)
-	if err != nil {
-		return nil, lossless.Refused{Err: outside(err)}
-	}
-	return data, nil
-}
-
 // decodeOutside decodes an answer of a run for a caller that is not workflow code.
 func decodeOutside[T any](what string, data []byte) (T, error) {
 	var v, none T
@@ -136,12 +81,16 @@ func decodeOutside[T any](what string, data []byte) (T, error) {
 	return v, nil
 }
 
-// outside converts an *Error to an event.Error with the matching code. A caller outside of a run would mistake an
-// *Error for a failure of the run.
-func outside(err error) error {
-	e := (*Error)(nil)
-	if !errors.As(err, &e) {
-		return err
+// checkOutside checks whether encoding v loses data, for callers outside of a run. v must already have been
+// encoded without an error.
+func checkOutside(what string, v any, reader lossless.Reader) error {
+	return refuseOutside(what, lossless.Check(v, reader))
+}
+
+// refuseOutside converts a loss, which may be nil, to the error for a caller outside of a run.
+func refuseOutside(what string, err error) error {
+	if err != nil {
+		return lossless.Refused{Err: outside(run.Invalid("%s: %v", what, err))}
 	}
-	return event.Errorf(event.Code(strings.TrimPrefix(e.Type, "edri.")), "%s", e.Message)
+	return nil
 }

@@ -22,8 +22,7 @@ type updateHandler struct {
 	handle   func(ctx Context, input json.RawMessage) (json.RawMessage, error)
 }
 
-// HandleQuery registers the handler of the named query. It keeps answering after the run has ended.
-// The handler may read the code's variables, but must not change anything.
+// HandleQuery implements workflows.HandleQuery.
 func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, error)) {
 	m := ctx.s.m
 	m.enterChanging()
@@ -43,15 +42,7 @@ func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, er
 	}
 }
 
-// HandleUpdate registers the handler of the named update. The handler runs as a coroutine (see Go)
-// and may do anything that workflow code may do. Its result answers the update.
-//
-// If the validate callback is not nil, it is called first and may read the code's variables. If it returns
-// an error, the update is refused and does not appear in the history.
-//
-// A run keeps the answers, so that a repeated update gets the same answer. It accepts at most 2,000
-// updates, including refused ones, and no more once its answers reach 16 MiB. A long-lived run must
-// call ContinueAsNew before that. If handlers wait, for a step for example, call [DrainUpdates] first.
+// HandleUpdate implements workflows.HandleUpdate.
 func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In) (Out, error), validate func(In) error) {
 	m := ctx.s.m
 	m.enterChanging()
@@ -86,14 +77,7 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 	}
 }
 
-// DrainUpdates stops the run from accepting updates, and waits until the handlers of all accepted updates
-// have returned. Call it in the workflow's function, before you compute the result or the input of
-// [ContinueAsNew]. Otherwise an update whose handler still waits at the run's end fails with
-// ErrorUnhandled. A handler must not call DrainUpdates, because the handler would wait for itself.
-//
-// Later updates wait while the run has an open step, request or child. They go to the run that continues this one, or
-// fail with ErrorUnhandled if the run ends in another way. If the code goes on to wait only for a signal, an event or a
-// timer, the run accepts updates again. DrainUpdates returns an *Error if ctx is canceled first.
+// DrainUpdates implements workflows.DrainUpdates.
 func DrainUpdates(ctx Context) error {
 	m := ctx.s.m
 	m.enterChanging()

@@ -3,7 +3,6 @@ package workflows
 import (
 	"context"
 	"encoding/json"
-	"slices"
 	"time"
 
 	"github.com/edri-io/edri/internal/base/lossless"
@@ -24,17 +23,9 @@ const (
 	// So a crash loses the progress of ten seconds plus a fiftieth of the attempt's running time.
 	heartbeatPace = 10 * time.Second
 	heartbeatPart = 50
-	// maxHeartbeatEvents is the history length from which heartbeats are no longer recorded. A history can have
-	// 50,000 events, and the remainder is reserved for the code's operations.
-	maxHeartbeatEvents = 10_000
 )
 
-// Heartbeat reports that a step is alive. Call it more often than StepOptions.Heartbeat. The second argument
-// (details) describes the step's progress; nil keeps the previous details. The next attempt reads them with
-// HeartbeatDetails, and the error of a heartbeat timeout includes them.
-//
-// Heartbeat returns an *Error if JSON cannot hold all of the details or they nest too deeply (ErrorInvalid), or if they
-// exceed 64 KiB (ErrorTooLarge). The previous details are then kept, and the heartbeat still counts.
+// Heartbeat implements workflows.Heartbeat.
 func Heartbeat(ctx context.Context, details any) error {
 	t := taskOf(ctx)
 	t.alive()
@@ -55,20 +46,14 @@ func Heartbeat(ctx context.Context, details any) error {
 	return nil
 }
 
-// HeartbeatDetails returns the last details that earlier attempts of a step gave to Heartbeat, so that this attempt can
-// continue from there. The earlier attempts may have done more than the details say. ok is false if no details are
-// known, or they cannot be decoded into a T: then the step must start from the beginning.
-//
-// The details are up to date if the attempt failed, timed out, or returned when its worker was
-// stopped. If the worker was lost, only recorded details are known. They may be behind by ten
-// seconds plus a fiftieth of the attempt's running time.
+// HeartbeatDetails implements workflows.HeartbeatDetails.
 func HeartbeatDetails[T any](ctx context.Context) (details T, ok bool) {
 	t := taskOf(ctx)
-	if t.before == nil {
+	if t.Before == nil {
 		return details, false
 	}
-	if err := decode(t.before, &details); err != nil {
-		t.r.h.cfg.reporter().Warn(warnings.HeartbeatDetailsLost, "details of a heartbeat are not of the type", "run", t.r.run.ID, "step", t.step.name, "error", err)
+	if err := decode(t.Before, &details); err != nil {
+		t.worker.Log.Warn(warnings.HeartbeatDetailsLost, "details of a heartbeat are not of the type", "run", t.run.ID, "step", t.Call.name, "error", err)
 		return *new(T), false
 	}
 	return details, true
@@ -79,7 +64,7 @@ func (t *task) alive() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.beat != nil && t.beat.Stop() { // Stop fails if the timeout has already expired
-		t.beat.Reset(t.step.options.Heartbeat)
+		t.beat.Reset(t.Call.options.Heartbeat)
 	}
 }
 
@@ -88,11 +73,11 @@ func (t *task) alive() {
 func (t *task) setDetails(details json.RawMessage) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.due == nil && !t.step.once() && string(details) != string(t.details) {
+	if t.due == nil && !t.Call.once() && string(details) != string(t.details) {
 		t.pace = max(heartbeatPace, t.pace+t.pace/heartbeatPart)
 		t.due = time.AfterFunc(t.pace, func() {
-			t.r.post(func() {
-				if t.r.tasks[t.seq] == t {
+			t.set.post(func() {
+				if t.set.bySeq[t.Seq] == t {
 					t.recordHeartbeat()
 				}
 			})
@@ -108,8 +93,7 @@ func (t *task) lastDetails() json.RawMessage {
 	return t.details
 }
 
-// recordHeartbeat queues any unrecorded heartbeat details for the run's next commit. They replace an
-// earlier heartbeat of the same step that is still queued.
+// recordHeartbeat queues any unrecorded heartbeat details for the run's next commit.
 func (t *task) recordHeartbeat() {
 	t.mu.Lock()
 	due := t.due
@@ -119,10 +103,8 @@ func (t *task) recordHeartbeat() {
 		return
 	}
 	due.Stop()
-	r := t.r
-	r.results = slices.DeleteFunc(r.results, func(res *result) bool { return res.goesOn && res.suspect == "" && res.seq == t.seq })
-	r.results = append(r.results, &result{
-		seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.Now(), heartbeat: t.lastDetails(), goesOn: true,
+	t.set.owner.Driver().AddHeartbeat(&result{
+		seq: t.Seq, attempt: t.Attempt, began: t.began, ended: t.worker.Clock.Now(), heartbeat: t.lastDetails(), goesOn: true,
 	})
 }
 

@@ -44,19 +44,19 @@ func TestAReplayHasTheDetailsOfHeartbeats(t *testing.T) {
 }
 
 // atWork returns a run in a worker's memory, with a history.
-func atWork(t *testing.T, history []string) *live {
+func atWork(t *testing.T, history []string) *driver {
 	t.Helper()
 	runner, err := NewRunner(Config{}, waits)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newLive(newHost(runner, nil), waits.def, &run.Assign{Run: run.Run{ID: "r", Number: 1, Type: "waits", Version: 1, Rules: replayrules.EachInput}})
+	r := newLive(newHost(runner.worker, nil), waits.def, &run.Assign{Run: run.Run{ID: "r", Number: 1, Type: "waits", Version: 1, Rules: replayrules.EachInput}})
 	r.events = told(history...)
 	if !r.load() {
 		t.Fatal("the history is not replayed")
 	}
-	t.Cleanup(func() { r.m.close() })
-	return r
+	t.Cleanup(r.driver.m.Close)
+	return &r.driver
 }
 
 func TestHeartbeatsLeaveRoomInTheHistory(t *testing.T) {
@@ -64,7 +64,8 @@ func TestHeartbeatsLeaveRoomInTheHistory(t *testing.T) {
 	r := atWork(t, afterHeartbeats[:1])
 	beat := func() *run.Advance {
 		r.results = []*result{{seq: 1, attempt: 1, began: time.Unix(1, 0), ended: time.Unix(2, 0), heartbeat: []byte("1"), goesOn: true}}
-		return r.advance()
+		a, _ := r.Advance(nil)
+		return a
 	}
 	r.m.events = maxHeartbeatEvents - 1
 	if a := beat(); a == nil || len(a.Records) != 1 || a.Records[0].Kind != KindStepHeartbeat || !a.Busy {

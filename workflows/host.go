@@ -24,7 +24,6 @@ import (
 )
 
 const (
-	aliveEvery   = time.Second // interval of keep-alive messages; a worker that is silent for 10 s is lost
 	firstRetry   = 50 * time.Millisecond
 	longestRetry = 2 * time.Second
 	// warnAfter is how long a worker may lack a leader without a warning, as during a restart of the leader.
@@ -39,13 +38,10 @@ const (
 // month of virtual time at no cost.
 type nearby interface{ Nearby() }
 
-// errShutdown is the cause with which the contexts of steps are canceled when the worker stops.
-var errShutdown = errors.New("the worker shuts down")
-
 // host is one worker as the leader sees it. It serves at most one version of each workflow, and keeps its runs
 // when it reconnects.
 type host struct {
-	*Runner
+	*worker
 	cluster Cluster
 	epoch   event.Epoch // the cluster's epoch, or zero if it is not known
 	defs    map[Workflow]*definition
@@ -54,11 +50,11 @@ type host struct {
 	// is replayed before each input.
 	alwaysReplays bool
 
-	gate    *foreign.Gate // can hold back new steps of an SDK in another language; nil for a worker in Go
-	clock   clustertime.Clock
-	contact contact
-	turns   *goroutines.Pool // the goroutines that process runs and queries
-	tasks   sync.WaitGroup
+	clock    clustertime.Clock
+	contact  contact
+	turns    *goroutines.Pool // the goroutines that process runs and queries
+	steps    stepWorker
+	replayer replayer
 
 	base context.Context // the context for work that continues while the worker shuts down
 	stop context.CancelCauseFunc
@@ -76,17 +72,23 @@ type host struct {
 	emptied chan struct{}
 }
 
-func newHost(r *Runner, c Cluster) *host {
-	return &host{
-		Runner: r, cluster: c, defs: make(map[Workflow]*definition), turns: goroutines.NewPool(),
+func newHost(w *worker, c Cluster) *host {
+	h := &host{
+		worker: w, cluster: c, defs: make(map[Workflow]*definition), turns: goroutines.NewPool(),
 		runs: make(map[uint64]*live), idle: list.New(), emptied: make(chan struct{}),
 	}
+	h.steps = stepWorker{Slots: w.slots, Cluster: c, Clock: &h.clock, Log: w.cfg.Log, Session: h}
+	h.replayer = replayer{
+		Cluster: c, Clock: &h.clock, Replays: &w.stats.replays,
+		Config: machineConfig{StuckAfter: w.cfg.StuckAfter, Stuck: &w.stats.stuck, Logger: w.cfg.Log.Logger},
+	}
+	return h
 }
 
 // work connects to the leader and serves runs. It reconnects until ctx ends or an error is permanent.
 func (h *host) work(ctx context.Context) error {
 	h.base, h.stop = context.WithCancelCause(context.WithoutCancel(ctx))
-	h.gate = foreign.GateOf(ctx)
+	h.steps.Base, h.steps.Gate, h.replayer.Base = h.base, foreign.GateOf(ctx), h.base
 	defer h.stop(errShutdown)
 	defer h.leave()
 	pauses := timing.Backoff{First: firstRetry, Max: longestRetry}
@@ -98,7 +100,7 @@ func (h *host) work(ctx context.Context) error {
 			h.serve(ctx, s)
 			end()
 		case ctx.Err() != nil:
-		case isPermanent(err), h.gate == nil && isClosedClient(err): // an SDK must move to another host instead
+		case isPermanent(err), h.steps.Gate == nil && isClosedClient(err): // an SDK must move to another host instead
 			return fmt.Errorf("work: %w", err)
 		default:
 			h.warn("cluster is not reached", err, "retry_in", pauses.Pause())
@@ -122,7 +124,7 @@ func (h *host) warn(message string, err error, args ...any) {
 	if h.leaderless.WarningDue(patience, warnEvery) {
 		level = slog.LevelWarn
 	}
-	h.cfg.Logger.Log(h.base, level, message, append([]any{"error", err}, args...)...)
+	h.cfg.Log.Logger.Log(h.base, level, message, append([]any{"error", err}, args...)...)
 }
 
 // isPermanent reports whether a retry would fail with the same error.
@@ -198,7 +200,7 @@ func (h *host) serve(ctx context.Context, s run.Session) {
 			}
 		}
 	}()
-	tick := time.NewTicker(aliveEvery)
+	tick := time.NewTicker(run.AliveEvery)
 	defer tick.Stop()
 	if _, ok := s.(nearby); ok {
 		tick.Stop()
@@ -266,11 +268,11 @@ func (h *host) finishTasks(s run.Session, ended <-chan struct{}, tick *time.Tick
 	h.emptiedLocked()
 	h.mu.Unlock()
 	for _, r := range runs {
-		r.post(r.drain)
+		r.post(r.driver.Drain)
 	}
 	grace := time.NewTimer(h.cfg.Grace)
 	defer grace.Stop()
-	if h.gate.IsClosed() {
+	if h.steps.Gate.IsClosed() {
 		grace.Stop() // the SDK only moves to another host process, so its steps keep running
 	}
 	for patience := 2; patience > 0; {
@@ -314,7 +316,7 @@ func (h *host) leave() {
 	h.turns.Close()
 	done := make(chan struct{})
 	go func() {
-		h.tasks.Wait()
+		h.steps.Wait()
 		close(done)
 	}()
 	grace := time.NewTimer(h.cfg.Grace)
@@ -322,23 +324,6 @@ func (h *host) leave() {
 	select {
 	case <-done:
 	case <-grace.C:
-		h.cfg.Logger.Error("step functions do not return though their context ended", "steps", h.stats.steps.Load())
-	}
-}
-
-// countWhileStuck makes Stats.Stuck count a run while the run's code is stuck.
-func (h *host) countWhileStuck(m *machine) {
-	m.co.onStuck = func() { h.stats.stuck.Add(1) }
-	m.co.onGone = func() { h.stats.stuck.Add(-1) }
-}
-
-// closeMachine ends the execution of a run's code on this worker, and logs an error if its code is stuck.
-func (h *host) closeMachine(m *machine) {
-	stuck := m.co.stuck
-	if !stuck {
-		stuck = !m.close()
-	}
-	if stuck {
-		h.cfg.Logger.Error("a workflow's code does not give way", "run", m.run.ID, "workflow", m.def.name)
+		h.cfg.Log.Logger.Error("step functions do not return though their context ended", "steps", h.slots.Running())
 	}
 }

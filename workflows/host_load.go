@@ -2,9 +2,7 @@ package workflows
 
 import (
 	"cmp"
-	"context"
 	"slices"
-	"time"
 
 	"github.com/edri-io/edri/internal/format/run"
 )
@@ -28,8 +26,8 @@ func (r *live) updateLoad() {
 	switch {
 	case r.gone:
 		steps = 0
-	case r.m != nil:
-		steps = r.m.underway
+	case r.driver.Machine() != nil:
+		steps = r.driver.Machine().Status().Underway
 	}
 	r.h.wanted.Add(int64(steps - r.steps))
 	r.steps = steps
@@ -44,11 +42,11 @@ func (h *host) countAssigned() {
 
 func (h *host) loadLocked() run.Load {
 	// Also count step functions that no run waits for any more, if they still count toward Config.Steps.
-	return run.Load{Slots: h.cfg.Steps, Steps: max(int(h.wanted.Load()+h.abandoned.withSlot.Load()), len(h.slots)), Assigned: h.load.assigned}
+	return run.Load{Slots: h.cfg.Steps, Steps: max(int(h.wanted.Load()+h.slots.Abandoned()), h.slots.InUse()), Assigned: h.load.assigned}
 }
 
-// tellLoad reports the worker's load to the leader, if the leader's estimate is too far off.
-func (h *host) tellLoad() {
+// TellLoad reports the worker's load to the leader, if the leader's estimate is too far off.
+func (h *host) TellLoad() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.tellLoadLocked()
@@ -66,105 +64,12 @@ func (h *host) tellLoadLocked() {
 	h.session.Send(run.Reply{Load: &now}) // send under mu, so that reports stay in order
 }
 
-// These values of task.state say whether an attempt still waits, has begun, or was withdrawn before it began.
-const (
-	taskWaits int32 = iota // the step waits until the worker has room for it
-	taskBegun
-	taskWithdrawn
-)
-
-// acquire waits for a slot (room for one running step), and then until the step's id is stored. It reports whether the
-// step can begin.
-func (t *task) acquire() bool {
-	if t.attached { // the attempt is already running, so take a slot only if one is free
-		select {
-		case t.r.h.slots <- struct{}{}:
-			t.hasSlot.Store(true)
-		default:
-		}
-		return true
-	}
-	if !t.awaitSlot() {
-		return false
-	}
-	t.hasSlot.Store(true)
-	if !t.awaitStoredID() || !t.state.CompareAndSwap(taskWaits, taskBegun) {
-		t.freeSlot()
-		return false
-	}
-	return true
-}
-
-func (t *task) awaitSlot() bool {
-	slots := t.r.h.slots
-	select {
-	case slots <- struct{}{}:
-		return true
-	default:
-	}
-	t.r.waits.Add(1)
-	defer t.r.waits.Add(-1)
-	t.began = t.r.h.clock.Now()
-	var late, over <-chan time.Time
-	if d := t.step.options.ScheduleToStart; d > 0 {
-		late = time.After(d)
-	}
-	if d := t.step.options.ScheduleToClose; d > 0 {
-		over = time.After(t.asked.Add(d).Sub(t.began))
-	}
-	var ofAbandoned <-chan struct{}
-	if t.step.once() {
-		ofAbandoned = t.r.h.abandoned.slots
-	}
-	select {
-	case slots <- struct{}{}:
-		return true
-	case <-ofAbandoned:
-		return true
-	case <-t.hostStops():
-		t.postpone()
-	case <-late:
-		t.report(nil, run.TimeoutError(timeoutScheduleToStart))
-	case <-over:
-		t.report(nil, run.TimeoutError(timeoutScheduleToClose))
-	case <-t.ctx.Done():
-		t.report(nil, context.Cause(t.ctx))
-	}
-	return false
-}
-
-// freeSlot makes room for another step on the worker, if this attempt still counts toward Config.Steps.
-func (t *task) freeSlot() {
-	if t.hasSlot.Swap(false) {
-		<-t.r.h.slots
-		t.r.h.tellLoad()
-	}
-}
-
-// isMovable reports whether another worker can begin the step instead.
-func (t *task) isMovable() bool {
-	// An at-most-once step cannot move, because the history already records its start. A retry that waits
-	// in this worker (task.after) cannot move, because its last failure is not in the history.
-	return t.state.Load() != taskBegun && t.after == 0 && !t.step.once()
-}
-
-// drain stops the run from starting more steps, and withdraws the waiting steps that another worker can run.
-func (r *live) drain() {
-	r.draining = true
-	for seq, t := range r.tasks {
-		if t.isMovable() && t.state.CompareAndSwap(taskWaits, taskWithdrawn) {
-			delete(r.tasks, seq)
-			t.cancel(errGone)
-		}
-	}
-}
-
 // giveBack returns runs to the leader, the oldest first, if all their steps are still waiting for room on this worker.
 func (h *host) giveBack(g *run.GiveBack) {
 	h.mu.Lock()
 	var runs []*live
 	for _, r := range h.runs {
-		if r.waits.Load() > 0 && slices.Contains(g.Workflows, Workflow{Type: r.run.Type, Version: r.run.Version}) {
+		if r.attempts.IsWaiting() && slices.Contains(g.Workflows, Workflow{Type: r.run.Type, Version: r.run.Version}) {
 			runs = append(runs, r)
 		}
 	}
@@ -182,16 +87,14 @@ func releaseInOrder(runs []*live, most int) {
 	r := runs[0]
 	skip := func() { releaseInOrder(runs[1:], most) }
 	release := func() {
-		for _, t := range r.tasks {
-			if !t.isMovable() {
-				skip()
-				return
-			}
+		if !r.attempts.IsMovable() {
+			skip()
+			return
 		}
-		r.drain()
+		r.driver.Drain()
 		releaseInOrder(runs[1:], most-1)
 	}
-	if !r.postOr(release, skip) {
+	if !r.PostOr(release, skip) {
 		skip()
 	}
 }

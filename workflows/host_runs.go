@@ -22,7 +22,7 @@ func (h *host) receive(m *run.Message) {
 	case m.Query != nil:
 		h.query(m.Query)
 	case m.Drain != nil:
-		h.postToRun(m.Drain.Number, (*live).drain)
+		h.postToRun(m.Drain.Number, func(r *live) { r.driver.Drain() })
 	case m.Revoke != nil:
 		h.revoke(m.Revoke)
 	case m.GiveBack != nil:
@@ -37,7 +37,7 @@ func (h *host) revoke(m *run.Revoke) {
 	if r == nil {
 		return
 	}
-	h.cfg.Logger.Info("run is taken away", "run", r.run.ID, "reason", m.Reason)
+	h.cfg.Log.Logger.Info("run is taken away", "run", r.run.ID, "reason", m.Reason)
 	h.forget(r) // remove the run at once, because the leader may assign it again
 	r.post(r.drop)
 }
@@ -60,7 +60,7 @@ func (h *host) assign(a *run.Assign) {
 	closing := h.closing
 	h.mu.Unlock()
 	if r != nil {
-		if r.postOr(func() { r.assignedAgain(a) }, func() { h.assign(a) }) {
+		if r.PostOr(func() { r.assignedAgain(a) }, func() { h.assign(a) }) {
 			return
 		}
 		h.forget(r) // the old instance of the run is already shutting down

@@ -1,8 +1,6 @@
 package workflows
 
 import (
-	"slices"
-
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/base/warnings"
@@ -30,13 +28,10 @@ func (r *live) advanced(a *run.Advanced) {
 	}
 	r.h.stats.advances.Add(1)
 	sent := r.sent
-	r.forgetBatch()
+	r.driver.Committed(sent)
 	r.clearAdvance()
 	r.run.Advance, r.replayDue = sent.Advance, r.h.alwaysReplays
 	r.committed.Store(sent.Advance)
-	r.caughtOversize, r.panicTrial = false, deferredSucceed
-	r.ahead += len(sent.Carry)
-	r.announced = r.announced || slices.ContainsFunc(sent.Records, isStart)
 	r.extend(sent, a.Revision)
 	for _, record := range sent.Records {
 		if record.Entry > 0 {
@@ -44,33 +39,33 @@ func (r *live) advanced(a *run.Advanced) {
 		}
 		if await, ok := record.Do.(run.AwaitEvent); ok && await.Filter != nil {
 			for _, warning := range await.Filter.Warnings() {
-				r.h.cfg.reporter().Warn(warnings.DoubtfulWait, "run may wait for an event that never comes", "run", r.run.ID, "workflow", r.run.Type, "type", await.Type, "warning", warning)
+				r.h.cfg.Log.Warn(warnings.DoubtfulWait, "run may wait for an event that never comes", "run", r.run.ID, "workflow", r.run.Type, "type", await.Type, "warning", warning)
 			}
 		}
 	}
 	if sent.Block != nil {
 		r.logBlock(sent.Block)
-		r.draining = true // running steps may finish
 	}
 	if r.trace != nil && (sent.Block != nil || endOf(sent) != nil) {
 		r.endPeriod(sent)
 	}
-	if r.m == nil {
-		return // blockInstead has discarded the state of the run's code
+	m := r.driver.Machine()
+	if m == nil {
+		return // BlockInstead has discarded the state of the run's code
 	}
 	switch {
 	case endOf(sent) != nil:
 		r.drop()
-	case sent.Block != nil && r.m.halt != nil:
+	case sent.Block != nil && m.Status().Fault != nil:
 		r.release("the code cannot go on")
 	}
 }
 
 func (r *live) logBlock(b *Block) {
-	if r.m != nil && r.m.halt != nil {
-		if d, ok := r.m.halt.details.(*Divergence); ok && run.Question(d) != nil {
+	if m := r.driver.Machine(); m != nil && m.Status().Fault != nil {
+		if d := m.Status().Fault.Divergence(); d != nil && run.Question(d) != nil {
 			// The worker does not know whether the cluster had an answer.
-			r.h.cfg.Logger.Warn("the code has changed an unfinished call, so the run is paused unless an answer covers the change",
+			r.h.cfg.Log.Logger.Warn("the code has changed an unfinished call, so the run is paused unless an answer covers the change",
 				"run", r.run.ID, "workflow", r.run.Type, "recorded", d.Recorded, "asked", d.Asked, "remedy", d.Remedy)
 			return
 		}
@@ -80,12 +75,12 @@ func (r *live) logBlock(b *Block) {
 	if reason == reasonPanic && r.def.worker != nil {
 		reason = "exception" // only Go has panics
 	}
-	r.h.cfg.Logger.Error("run is blocked", "run", r.run.ID, "workflow", r.run.Type, "reason", reason, "details", string(b.Details))
+	r.h.cfg.Log.Logger.Error("run is blocked", "run", r.run.ID, "workflow", r.run.Type, "reason", reason, "details", string(b.Details))
 }
 
 // clearAdvance forgets the run's pending commit, whether the commit has succeeded or not.
 func (r *live) clearAdvance() {
-	r.sent, r.batch, r.insist = nil, nil, false
+	r.sent = nil
 	r.pauses.Reset()
 }
 
@@ -109,84 +104,43 @@ func (r *live) extend(a *run.Advance, end event.Revision) {
 // refused handles the error with which the leader has answered a commit of the run's progress.
 func (r *live) refused(err *event.Error) {
 	// Find out whether the cluster has refused the run's own records, or only the step's effects.
-	own := !hasEffects(&r.sent.Effects) || err.Stream == HistoryStream(r.run.ID)
+	own := r.sent.Effects.Len() == 0 || err.Stream == HistoryStream(r.run.ID)
 	switch code := err.Code; {
-	case code == event.CodeOverloaded && err.Stream == HistoryStream(r.run.ID) && r.m != nil:
+	case code == event.CodeOverloaded && err.Stream == HistoryStream(r.run.ID) && r.driver.Machine() != nil:
 		r.askAndRedo() // a person has given the step another result
 	case code == event.CodeOutcomeUnknown, code == event.CodeUnavailable, code == event.CodeNotLeader,
 		code == event.CodeOverloaded, code == event.CodeDeadlineExceeded, code == event.CodeNoSpace:
 		r.later(timing.Jitter(r.pauses.Next()), r.resend)
 	case (code == event.CodeRunEnded || code == event.CodeNotFound) && own:
-		r.h.cfg.Logger.Info("run has ended without its code", "run", r.run.ID)
+		r.h.cfg.Log.Logger.Info("run has ended without its code", "run", r.run.ID)
 		r.release("it has ended")
 	case code == event.CodeRevisionConflict && own:
-		r.h.cfg.Logger.Info("run is another worker's", "run", r.run.ID)
+		r.h.cfg.Log.Logger.Info("run is another worker's", "run", r.run.ID)
 		r.release("another worker's advance came first") // release it, because that worker may be gone by now
 	case code == event.CodeCheckFailed && own && r.sent.Strict:
 		r.askAndRedo()
-	case code == event.CodeCheckFailed && r.m != nil && r.m.end != nil && !r.insist:
+	case code == event.CodeCheckFailed && r.driver.CanRedoEnd():
 		r.redoWithUnreadEntries()
 	case !own:
-		r.failEffects(err)
+		r.driver.RedoWithoutEffects(err)
+		r.clearAdvance()
 	case r.sent.Block != nil && len(r.sent.Records) == 0:
-		r.h.cfg.Logger.Error("run cannot be blocked", "run", r.run.ID, "error", err)
+		r.h.cfg.Log.Logger.Error("run cannot be blocked", "run", r.run.ID, "error", err)
 		r.later(longestRetry, r.resend)
 	default:
-		r.blockInstead(err)
+		r.clearAdvance()
+		r.sent = r.driver.BlockInstead(err)
+		r.resend()
 	}
 }
 
 // redoWithUnreadEntries is called if the cluster has refused to end a run, because unread inputs, such as signals,
-// are waiting. The run is replayed, so that its code gets these inputs before the step results that made it end.
+// are waiting. The run is replayed when these inputs have come.
 func (r *live) redoWithUnreadEntries() {
-	last := 0 // index in r.batch after the last input that came from the cluster
-	for i, p := range r.batch {
-		if p.entry != nil {
-			last = i + 1
-		}
-	}
-	front, rest := r.batch[:last], r.batch[last:]
-	var results []*result
-	for _, p := range rest {
-		results = append(results, p.result)
-	}
-	r.restart(front)
-	r.results = append(results, r.results...)
-	r.insist = true
-	if len(r.entries) == 0 {
+	r.driver.RedoEnd()
+	r.clearAdvance()
+	if entries, _ := r.driver.Queued(); entries == 0 {
 		r.waiting = true
 		r.later(awaitEntries, func() { r.waiting = false })
 	}
-}
-
-// failEffects turns a step's result into a failure, because the cluster has refused the step's effects. The
-// workflow's code then gets the uncommitted inputs again.
-func (r *live) failEffects(err *event.Error) {
-	for _, p := range r.batch {
-		if p.result != nil && p.result.hasEffects() {
-			p.result.refuse(err)
-		}
-	}
-	r.restart(r.batch)
-}
-
-// restart discards the state of the run's code. The worker then replays the committed history, and passes the given
-// inputs to the code before any other new input.
-func (r *live) restart(front []pending) {
-	r.dropHeld()
-	r.h.closeMachine(r.m)
-	r.m, r.ahead = nil, 0
-	r.clearAdvance()
-	r.front = front
-}
-
-// blockInstead is called if the run's progress cannot be committed. It sends a commit that only pauses the run.
-func (r *live) blockInstead(err *event.Error) {
-	r.restart(nil)
-	r.refusedOnce = true
-	r.sent = r.newAdvance()
-	r.sent.Busy = true // the code must get the inputs again after a resume
-	r.sent.Block = &Block{Reason: string(err.Code), Details: run.MustMarshal(run.Note{Reason: err.Message})}
-	r.draining = true
-	r.resend()
 }

@@ -7,13 +7,13 @@ import "github.com/edri-io/edri/internal/format/run"
 // keeps its rules until it ends.
 
 // callEach calls the workflow's code separately for each waiting input, as replayrules.EachInput requires.
-func (r *live) callEach(a *run.Advance) {
-	for bytes := 0; !r.m.halted() && r.hasRoom(bytes); {
-		n, ok := r.giveNext(a)
+func (d *driver) callEach(a *run.Advance) {
+	for bytes := 0; !d.m.halted() && d.hasRoom(bytes); {
+		n, ok := d.giveNext(a)
 		if !ok {
 			return
 		}
-		r.m.callCode()
+		d.m.callCode()
 		bytes += n
 	}
 }

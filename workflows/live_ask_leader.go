@@ -1,9 +1,6 @@
 package workflows
 
-import (
-	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/internal/format/run"
-)
+import "github.com/edri-io/edri/internal/format/run"
 
 // Runs that follow replayrules.AllInputs have this guarantee: when the workflow's code gets a step's result, it
 // also sees every signal that was acknowledged before the step returned. Such a signal may still be on its way from
@@ -20,7 +17,7 @@ import (
 // asksFirst makes sure that the workflow's code sees earlier signals before it gets a step's result. If the worker
 // may have missed such an input, asksFirst asks the leader for new inputs and returns true.
 func (r *live) asksFirst() bool {
-	if r.run.Rules < replayrules.AllInputs || len(r.results) == 0 || r.sure > 0 || !r.missedSignal && !r.m.hadMessages {
+	if !r.driver.IsUnsure() || !r.missedSignal && !r.driver.Machine().Status().HadMessages {
 		return false
 	}
 	r.ask()
@@ -30,7 +27,8 @@ func (r *live) asksFirst() bool {
 // ask asks the leader for all new inputs of the run, such as signals. The workflow's code gets no input until the
 // leader answers.
 func (r *live) ask() {
-	r.asking, r.asked = true, len(r.results)
+	r.asking = true
+	_, r.asked = r.driver.Queued()
 	r.h.send(run.Reply{Ask: &run.Ask{Number: r.run.Number}})
 }
 
@@ -48,25 +46,17 @@ func mayBeTruncated(entries []run.Entry) bool {
 // inputs that had arrived for the run before that request.
 func (r *live) answered() {
 	if r.asking {
-		r.asking, r.sure = false, r.asked
+		r.asking = false
+		r.driver.Confirm(r.asked)
 	}
 }
 
 // askAndRedo discards the run's uncommitted progress, and asks the leader for new inputs such as signals. After a
 // replay, the workflow's code gets the same inputs again, with the new inputs before the step results.
 func (r *live) askAndRedo() {
-	var entries []pending
-	var results []*result
-	for _, p := range r.batch {
-		if p.entry != nil {
-			entries = append(entries, p)
-		} else {
-			results = append(results, p.result)
-		}
-	}
-	r.restart(entries)
-	r.results = append(results, r.results...)
-	r.missedSignal, r.sure = true, 0
+	r.driver.RedoEntriesFirst()
+	r.clearAdvance()
+	r.missedSignal = true
 	r.ask()
 }
 

@@ -29,7 +29,7 @@ func withEnd(e *run.End, memo int) int {
 // sendAhead delays the end of a run that continues as new, while unread signals must still be passed to the
 // next run. It removes the End command from the commit, and reports whether it did. If the commit is then
 // empty, sendAhead adds the next batch of signals.
-func (r *live) sendAhead(a *run.Advance) bool {
+func (d *driver) sendAhead(a *run.Advance) bool {
 	last := len(a.Records) - 1
 	if last < 0 {
 		return false
@@ -38,22 +38,22 @@ func (r *live) sendAhead(a *run.Advance) bool {
 	if !ok || len(end.Signals) == 0 {
 		return false
 	}
-	n := withEnd(&end, len(r.m.begun.Memo))
+	n := withEnd(&end, len(d.m.begun.Memo))
 	ahead := end.Signals[n:]
 	switch {
 	case len(ahead) == 0:
 		return false
-	case len(ahead) == r.ahead:
+	case len(ahead) == d.ahead:
 		// Set End.Insist, so that newer signals go to the next run too. The workflow's code cannot see them any more.
-		end.Carried, end.Signals, end.Insist = r.ahead, end.Signals[:n], true
+		end.Carried, end.Signals, end.Insist = d.ahead, end.Signals[:n], true
 		a.Records[last].Do = end
 		return false
 	}
-	r.m.out = a.Records[last:]
+	d.m.out = a.Records[last:]
 	a.Records = a.Records[:last:last]
 	if last == 0 {
-		n := max(1, within(ahead[r.ahead:], run.MaxCarry, run.MaxCarryBytes))
-		a.CarryFrom, a.Carry = r.ahead, ahead[r.ahead:r.ahead+n]
+		n := max(1, within(ahead[d.ahead:], run.MaxCarry, run.MaxCarryBytes))
+		a.CarryFrom, a.Carry = d.ahead, ahead[d.ahead:d.ahead+n]
 	}
 	return true
 }

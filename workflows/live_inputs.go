@@ -11,72 +11,72 @@ import (
 )
 
 // nextIsEntry reports whether the next input comes from the run's inbox, as a signal does, and not from a step.
-func (r *live) nextIsEntry() bool {
-	if len(r.front) > 0 {
-		return r.front[0].entry != nil
+func (d *driver) nextIsEntry() bool {
+	if len(d.front) > 0 {
+		return d.front[0].entry != nil
 	}
 	// A worker that is giving up the run starts no more steps. If a queue now allows a step to start, leave
 	// that input to the next worker.
-	return len(r.entries) > 0 && !r.refusedOnce && !(r.draining && r.entries[0].Kind == KindPermitGranted)
+	return len(d.entries) > 0 && !d.refusedOnce && !(d.draining && d.entries[0].Kind == KindPermitGranted)
 }
 
 // nextOvertakesUpdate reports whether the code would get the next inbox entry before an earlier update of this call.
 // machine.give postpones updates, so such an entry needs a call of its own.
-func (r *live) nextOvertakesUpdate() bool {
-	if !r.nextIsEntry() || !slices.ContainsFunc(r.m.call.late, func(l late) bool { return l.kind == KindUpdate }) {
+func (d *driver) nextOvertakesUpdate() bool {
+	if !d.nextIsEntry() || !slices.ContainsFunc(d.m.call.late, func(l late) bool { return l.kind == KindUpdate }) {
 		return false
 	}
-	return !slices.Contains([]string{KindUpdate, KindStepResolved, KindPermitGranted, KindWorkerLost}, r.entries[0].Kind)
+	return !slices.Contains([]string{KindUpdate, KindStepResolved, KindPermitGranted, KindWorkerLost}, d.entries[0].Kind)
 }
 
 // hasRoom reports whether the run's next commit has room for another input.
-func (r *live) hasRoom(bytes int) bool { return len(r.m.out) < maxFedRecords && bytes < maxFedBytes }
+func (d *driver) hasRoom(bytes int) bool { return len(d.m.out) < maxFedRecords && bytes < maxFedBytes }
 
 // giveNext gives the workflow's code the next input, if there is one, and returns how many bytes the input
 // adds to the run's next commit.
-func (r *live) giveNext(a *run.Advance) (bytes int, ok bool) {
-	p := pending{result: r.nextJudgement()}
+func (d *driver) giveNext(a *run.Advance) (bytes int, ok bool) {
+	p := pending{result: d.nextJudgement()}
 	if p.result == nil {
-		p, ok = r.nextInput(a)
+		p, ok = d.nextInput(a)
 		if !ok {
 			return 0, false
 		}
-		r.batch = append(r.batch, p)
+		d.batch = append(d.batch, p)
 	}
-	before := len(r.m.out)
+	before := len(d.m.out)
 	if p.entry != nil {
-		r.giveEntry(p.entry)
+		d.giveEntry(p.entry)
 	} else {
-		r.giveResult(p.result, a)
+		d.giveResult(p.result, a)
 		bytes = run.EffectsSize(&p.result.effects)
 	}
-	for i := range r.m.out[before:] {
-		bytes += r.m.out[before+i].Size()
+	for i := range d.m.out[before:] {
+		bytes += d.m.out[before+i].Size()
 	}
 	return bytes, true
 }
 
 // nextInput takes the run's next waiting input. Inbox entries, such as signals, come before step results, so that the
 // workflow's code sees the entries before a result ends the run. One commit may contain the effects of only one step.
-func (r *live) nextInput(a *run.Advance) (p pending, ok bool) {
+func (d *driver) nextInput(a *run.Advance) (p pending, ok bool) {
 	fits := func(res *result) bool {
-		return len(r.batch) == 0 || !res.hasEffects() || !hasEffects(&a.Effects) && run.EffectsSize(&res.effects) < maxFedBytes
+		return len(d.batch) == 0 || !res.hasEffects() || !hasEffects(&a.Effects) && run.EffectsSize(&res.effects) < maxFedBytes
 	}
 	switch {
-	case len(r.front) > 0:
-		p = r.front[0]
-		r.front = r.front[1:]
-	case r.nextIsEntry(): // new inbox entries come after the inputs of a refused commit
-		p = pending{entry: &r.entries[0]}
-		r.entries = r.entries[1:]
-	case len(r.results) > 0 && fits(r.results[0]):
-		p = pending{result: r.results[0]}
-		r.results = r.results[1:]
-		if r.sure > 0 {
-			r.sure--
+	case len(d.front) > 0:
+		p = d.front[0]
+		d.front = d.front[1:]
+	case d.nextIsEntry(): // new inbox entries come after the inputs of a refused commit
+		p = pending{entry: &d.entries[0]}
+		d.entries = d.entries[1:]
+	case len(d.results) > 0 && fits(d.results[0]):
+		p = pending{result: d.results[0]}
+		d.results = d.results[1:]
+		if d.sure > 0 {
+			d.sure--
 			a.Sure = true
 		} else {
-			a.Strict = r.run.Rules >= replayrules.AllInputs
+			a.Strict = d.run.Rules >= replayrules.AllInputs
 		}
 	default:
 		return p, false
@@ -84,22 +84,22 @@ func (r *live) nextInput(a *run.Advance) (p pending, ok bool) {
 	return p, true
 }
 
-func (r *live) giveEntry(e *run.Entry) {
+func (d *driver) giveEntry(e *run.Entry) {
 	record := run.Record{Entry: e.Number, Kind: e.Kind, Time: e.Time, Data: e.Data}
-	if e.Kind == KindWorkerLost && r.lossIsStale() {
+	if e.Kind == KindWorkerLost && d.lossIsStale() {
 		record.Reject = &Error{Type: ErrorWorkerLost, Message: "the worker was lost before the step began"}
 	}
-	r.m.give(input{kind: e.Kind, time: e.Time, data: e.Data, record: &record})
+	d.m.give(input{kind: e.Kind, time: e.Time, data: e.Data, record: &record})
 }
 
 // giveResult passes the result or the heartbeat of a step's attempt to the workflow's code. It does nothing
 // if the run no longer waits for that attempt.
-func (r *live) giveResult(res *result, a *run.Advance) {
-	o := r.m.ops[res.seq]
+func (d *driver) giveResult(res *result, a *run.Advance) {
+	o := d.m.ops[res.seq]
 	if o == nil || o.kind != opStep || o.state != opAsked || o.attempt != res.attempt {
 		return
 	}
-	if r.repeatAfterConflict(o, res) {
+	if d.repeatAfterConflict(o, res) {
 		return
 	}
 	rec := run.StepRecord{Seq: res.seq, Name: o.name, Attempt: res.attempt, Started: res.began, Result: res.out, Error: o.attemptError(res.err), Suspect: res.suspect}
@@ -107,11 +107,11 @@ func (r *live) giveResult(res *result, a *run.Advance) {
 		rec.Attempt = o.sparedAttempt()
 	}
 	record := run.Record{Kind: KindStepCompleted, Time: res.ended}
-	if at := r.m.call.at; !at.IsZero() {
+	if at := d.m.call.at; !at.IsZero() {
 		record.Time = at // so the time that the workflow's code sees needs no separate record
 	}
 	switch {
-	case res.goesOn && res.suspect == "" && r.m.events >= maxHeartbeatEvents:
+	case res.goesOn && res.suspect == "" && d.m.events >= maxHeartbeatEvents:
 		return
 	case res.goesOn:
 		record.Kind, rec.Heartbeat = KindStepHeartbeat, res.heartbeat
@@ -124,20 +124,20 @@ func (r *live) giveResult(res *result, a *run.Advance) {
 		record.Do = failStep(&rec, o, res)
 		rec.Error = withLargeResultsAdvice(rec.Error, o)
 		if record.Do == nil && !rec.Blocks {
-			rec.Asked = r.m.seq
+			rec.Asked = d.m.seq
 		}
-		if timer, ok := record.Do.(run.SetTimer); ok && o.step.options.Retry.Attempts == 0 && r.m.events >= maxAskedEvents {
+		if timer, ok := record.Do.(run.SetTimer); ok && o.step.options.Retry.Attempts == 0 && d.m.events >= maxAskedEvents {
 			// The history is nearly full. Keep retrying the step, but do not record its failures.
-			r.begin(o, &unrecordedRetry{after: timer.After, heartbeat: res.heartbeat})
+			d.repeat(o, res, timer.After, time.Time{})
 			return
 		}
 	default:
 		a.Effects = mergeEffects(a.Effects, res.effects)
 	}
 	record.Data = o.stepData(&rec)
-	r.m.give(input{kind: record.Kind, time: record.Time, step: &rec, record: &record})
+	d.m.give(input{kind: record.Kind, time: record.Time, step: &rec, record: &record})
 	if rec.Blocks {
-		r.m.blocks = append(r.m.blocks, stepBlocked{o.seq, o.name, rec.Error})
+		d.m.blocks = append(d.m.blocks, stepBlocked{o.seq, o.name, rec.Error})
 	}
 }
 
@@ -169,7 +169,7 @@ func failStep(rec *run.StepRecord, o *op, res *result) run.Command {
 	case again:
 		rec.RetryIn, rec.Heartbeat = wait.String(), res.heartbeat
 		return run.SetTimer{Seq: o.seq, After: wait}
-	case res.pauses, res.lasting && options.Retry.failsAfter(ErrorRefused) == 0, !final && options.Retry.Exhausted == Pause:
+	case res.pauses, res.lasting && failsAfter(&options.Retry, ErrorRefused) == 0, !final && options.Retry.Exhausted == Pause:
 		rec.Blocks, rec.Heartbeat = true, res.heartbeat
 	}
 	return nil
@@ -182,3 +182,7 @@ func mergeEffects(a, b managers.Effects) managers.Effects {
 	}
 	return b
 }
+
+// maxHeartbeatEvents is the history length from which heartbeats are no longer recorded. A history can have
+// 50,000 events, and the remainder is reserved for the code's operations.
+const maxHeartbeatEvents = 10_000

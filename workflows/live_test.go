@@ -14,11 +14,11 @@ func TestWhatIsPostedToARunThatGoesIsTold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newLive(newHost(runner, nil), f.def, &run.Assign{Run: run.Run{ID: "r", Number: 1}})
+	r := newLive(newHost(runner.worker, nil), f.def, &run.Assign{Run: run.Run{ID: "r", Number: 1}})
 	r.active = true // as if a goroutine were at it
 	var done, gone int
 	r.post(r.drop)
-	r.postOr(func() { done++ }, func() { gone++ })
+	r.PostOr(func() { done++ }, func() { gone++ })
 	r.post(func() { done++ })
 	r.turn()
 	if done != 0 || gone != 1 {

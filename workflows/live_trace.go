@@ -1,7 +1,6 @@
 package workflows
 
 import (
-	"context"
 	"log/slog"
 
 	"github.com/edri-io/edri/event"
@@ -23,9 +22,9 @@ type runTrace struct {
 	span  spans.Span // the span of the current period of work, or nil
 }
 
-// traceNow returns the trace context for the run's new work, and starts a span if none is open. If tracing is
+// Trace returns the trace context for the run's new work, and starts a span if none is open. If tracing is
 // off, it returns the trace context of the run's start.
-func (r *live) traceNow() spans.Context {
+func (r *live) Trace() spans.Context {
 	t := r.trace
 	if t == nil {
 		return spans.Context{}
@@ -36,10 +35,10 @@ func (r *live) traceNow() spans.Context {
 	if !spans.On() {
 		return t.origin
 	}
-	o := spans.Options{Name: "run " + r.run.Type, Kind: spans.Consumer, Parent: t.origin, Root: true, Attributes: r.spanAttributes()}
-	if r.m != nil {
-		o.Seed = r.run.ID + "/" + r.m.begun.Seed
-		if r.m.begun.Continues != "" { // start a new trace, or runs that continue as new would make an endless trace
+	o := spans.Options{Name: "run " + r.run.Type, Kind: spans.Consumer, Parent: t.origin, Root: true, Attributes: spanAttributes(&r.run)}
+	if m := r.driver.Machine(); m != nil {
+		o.Seed = r.run.ID + "/" + m.Started().Seed
+		if m.Started().Continues != "" { // start a new trace, or runs that continue as new would make an endless trace
 			o.Parent, o.Link = spans.Context{}, t.origin
 		}
 	}
@@ -61,10 +60,6 @@ func (r *live) learnTrace(e *event.Event) {
 	if origin := spans.OfEvent(e); spans.On() || !origin.IsZero() {
 		r.trace = &runTrace{origin: origin}
 	}
-}
-
-func (r *live) spanAttributes(more ...slog.Attr) []slog.Attr {
-	return append(more, slog.String(spans.Workflow, r.run.Type), slog.Int("edri.workflow.version", int(r.run.Version)), slog.String(spans.Run, r.run.ID))
 }
 
 // endPeriod ends the run's tracing span, if it has one. The argument is the commit that has ended or blocked the
@@ -90,7 +85,7 @@ func (r *live) endPeriod(committed *run.Advance) {
 
 // traceAdvance adds the run's trace context to a new commit, and to the events that the workflow's code sends in it.
 func (r *live) traceAdvance(a *run.Advance) {
-	trace := r.traceNow()
+	trace := r.Trace()
 	if trace.IsZero() {
 		return
 	}
@@ -105,26 +100,5 @@ func (r *live) traceAdvance(a *run.Advance) {
 				trace.Fill(&c.Later.Event)
 			}
 		}
-	}
-}
-
-// startSpan begins the tracing span of a step's attempt. The step's effects get this span as their trace context.
-func (t *task) startSpan(ctx context.Context) (context.Context, spans.Span) {
-	ctx, span := spans.Start(ctx, spans.Options{
-		Name: "step " + t.step.name, Kind: spans.Internal, Parent: t.trace, Root: true, Age: t.age,
-		Attributes: t.r.spanAttributes(slog.String("edri.step.name", t.step.name), slog.Int(spans.Attempt, t.attempt)),
-	})
-	t.trace = span.Context()
-	return ctx, span
-}
-
-// endSpan ends the tracing span of a step's attempt.
-func (t *task) endSpan(span spans.Span, err error) {
-	if err == nil {
-		span.End("")
-	} else if failure := t.failure(err); failure != nil {
-		span.End(failure.Type)
-	} else {
-		span.End("interrupted")
 	}
 }

@@ -3,12 +3,14 @@ package workflows
 import (
 	"bytes"
 	"fmt"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"runtime"
 	"runtime/debug"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -38,9 +40,10 @@ const (
 // A machine belongs to the goroutine that gives it inputs. That goroutine waits while the workflow's code
 // runs on coroutines.
 type machine struct {
-	def *definition
-	run run.Run // the run as it was when this machine was created
-	co  *coroutines
+	def    *definition
+	run    run.Run      // the run as it was when this machine was created
+	logger *slog.Logger // may be nil
+	co     *coroutines
 	// If the workflow is in another language, this connection to its SDK replaces the coroutines. It is nil for Go
 	// code.
 	code *foreignCode
@@ -96,23 +99,65 @@ type machine struct {
 	replay replay
 }
 
-func newMachine(def *definition, run run.Run, limit time.Duration) *machine {
-	m := &machine{def: def, run: run, co: newCoroutines(limit), ops: make(map[uint64]*op)}
+// machineConfig says how a machine watches a run's code.
+type machineConfig struct {
+	// StuckAfter is how long the code may run without waiting.
+	StuckAfter time.Duration
+	// ComparesCalls stops the code if an effect id may no longer belong to the same work.
+	ComparesCalls bool
+	// Strict stops the code even at a changed input (InputChanged).
+	Strict bool
+
+	// The remaining fields may be nil.
+
+	// OnStray is called when a goroutine that is not the run's uses the run's Context.
+	OnStray func()
+	// Stuck counts the machines whose code is stuck.
+	Stuck *atomic.Int64
+	// Logger is told if the code is stuck when the machine closes.
+	Logger *slog.Logger
+}
+
+// newMachine returns a machine that has got no input yet. The caller must close it.
+func newMachine(def *definition, of run.Run, c machineConfig) *machine {
+	m := &machine{def: def, run: of, logger: c.Logger, co: newCoroutines(c.StuckAfter), ops: make(map[uint64]*op)}
 	m.root = &scope{m: m}
-	m.co.panicked = m.panicked
+	m.inputs.strict, m.inputs.protection.on = c.Strict, c.ComparesCalls
+	m.replay.onStrayGoroutine = c.OnStray
+	m.co.panicked, m.co.stuckCount = m.panicked, c.Stuck
 	if def.worker != nil {
 		m.code = newForeignCode(m, def.worker.Open())
 	}
 	return m
 }
 
-// close stops the workflow's code, without letting it ask for more operations. It reports false if the code is stuck.
-func (m *machine) close() bool {
+// Close stops the workflow's code, without letting it ask for more operations.
+func (m *machine) Close() {
 	if m.code != nil {
 		m.code.copy.Drop()
 	}
-	return m.co.close()
+	if (m.co.stuck || !m.co.close()) && m.logger != nil {
+		m.logger.Error("a workflow's code does not give way", "run", m.run.ID, "workflow", m.def.name)
+	}
 }
+
+// machineStatus is what the owner of a machine may know about it.
+type machineStatus struct {
+	Underway    int    // number of steps that are running or ready to run
+	HasRecords  bool   // records wait for their commit
+	HadMessages bool   // the run has had a signal or an update
+	ReadClock   bool   // the code has read the time outside of a replay
+	Halted      bool   // the code has ended, or cannot continue
+	Fault       *fault // why the code cannot continue, or nil
+}
+
+// Status returns the machine's status.
+func (m *machine) Status() machineStatus {
+	return machineStatus{m.underway, len(m.out) > 0, m.hadMessages, m.readClock, m.halted(), m.halt}
+}
+
+// Started returns the data of the run's first event.
+func (m *machine) Started() *run.Started { return &m.begun }
 
 // halted reports whether the run's code has ended or cannot continue, so that it takes no more inputs.
 func (m *machine) halted() bool { return m.halt != nil || m.end != nil }
@@ -327,3 +372,6 @@ func (m *machine) seed() *rand.Rand {
 	}
 	return m.random
 }
+
+// defaultStuckAfter is the default of Config.StuckAfter.
+const defaultStuckAfter = 10 * time.Second

@@ -78,3 +78,15 @@ func (m *machine) stuck() {
 	err := &Error{Type: ErrorTimeout, Message: text}
 	m.halt = &fault{reason: reasonStuck, details: newStackDetails(text, stackOf(co)), err: err}
 }
+
+// Err returns the fault as an error. It is a *Divergence if the code differs from its history.
+func (f *fault) Err() error { return f.err }
+
+// IsStuck reports whether the code has not waited in time.
+func (f *fault) IsStuck() bool { return f.reason == reasonStuck }
+
+// Divergence returns how the code differs from its history, or nil for another fault.
+func (f *fault) Divergence() *Divergence {
+	d, _ := f.details.(*Divergence)
+	return d
+}

@@ -229,35 +229,31 @@ func (r *oversizedResult) advice() string {
 
 // callWatched runs the workflow's code, and checks whether it fails because a result was too large to
 // record. It skips the check if machine.runDry has already ruled that out.
-func (r *live) callWatched() {
-	r.m.oversize.watched = !r.caughtOversize
-	r.m.unwinding.trial = r.panicTrial
-	r.m.unwinding.watched = r.panicTrial != deferredExecute && !r.def.options.PanicFails
-	r.m.callCode()
-	r.m.unwinding.watched = false
-	r.m.oversize.watched = false
+func (d *driver) callWatched() {
+	d.m.oversize.watched = !d.caughtOversize
+	d.m.unwinding.trial = d.panicTrial
+	d.m.unwinding.watched = d.panicTrial != deferredExecute && !d.def.options.PanicFails
+	d.m.callCode()
+	d.m.unwinding.watched = false
+	d.m.oversize.watched = false
 }
 
-// callsAgain discards the state of the run's code if that state is no longer usable, and reports whether it did.
+// callsAgain reports whether the state of the run's code is no longer usable.
 // This happens after a dry run (machine.runDry), or if a step's oversized result must pause the run. After a
 // replay, the code gets the same inputs again.
-func (r *live) callsAgain() bool {
-	if r.m.unwinding.spent {
-		r.panicTrial = r.m.unwinding.trial
-		r.askAndRedo()
+func (d *driver) callsAgain() bool {
+	if d.m.unwinding.spent {
+		d.panicTrial = d.m.unwinding.trial
 		return true
 	}
-	s := &r.m.oversize
+	s := &d.m.oversize
 	again := s.spent
-	r.caughtOversize = r.caughtOversize || s.spent
-	for _, p := range r.batch {
-		if res := p.result; res != nil && res.err != nil && !res.pauses && r.m.mustBlock(res.seq) {
+	d.caughtOversize = d.caughtOversize || s.spent
+	for _, p := range d.batch {
+		if res := p.result; res != nil && res.err != nil && !res.pauses && d.m.mustBlock(res.seq) {
 			res.pauses = true
 			again = true
 		}
-	}
-	if again {
-		r.askAndRedo()
 	}
 	return again
 }

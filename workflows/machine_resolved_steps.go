@@ -98,15 +98,6 @@ func (m *machine) stillBlocks() {
 	})
 }
 
-// endResolved cancels the running attempts of steps whose results an operator has set.
-func (r *live) endResolved() {
-	for seq, t := range r.tasks {
-		if r.m.ops[seq] == nil {
-			t.drop()
-		}
-	}
-}
-
 // respond answers a query with the code's handler, or answers the built-in QueryOpenSteps.
 func (m *machine) respond(name string, input json.RawMessage) (json.RawMessage, *Error) {
 	if name != run.QueryOpenSteps || m.queries[name] != nil {

@@ -130,14 +130,10 @@ func (o *op) freeInput() {
 	}
 }
 
-// goHoldingInput starts a step's attempt whose input is stored in the SDK. It makes the SDK keep that
-// input, because the execution of the workflow's code may be dropped while the attempt waits to run.
-func (t *task) goHoldingInput() {
-	remote := t.step.remote
-	t.foreign.Ref = remote.Ref
-	release := remote.copy.HoldInput(remote.Ref)
-	t.r.h.tasks.Go(func() {
-		defer release()
-		t.run()
-	})
+// IsRemote reports whether the step's input stays in an SDK.
+func (c *stepCall) IsRemote() bool { return c.remote != nil }
+
+// HoldInput makes the SDK keep a remote input until release is called. It returns the SDK's number for that input.
+func (c *stepCall) HoldInput() (ref uint64, release func()) {
+	return c.remote.Ref, c.remote.copy.HoldInput(c.remote.Ref)
 }

@@ -3,9 +3,11 @@ package workflows
 import (
 	"encoding/json"
 	"errors"
+	"iter"
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
@@ -15,8 +17,8 @@ import (
 func begun(t *testing.T, code func(Context) error) *machine {
 	t.Helper()
 	f := Define("test", 1, func(ctx Context, _ struct{}) (int, error) { return 0, code(ctx) })
-	m := newMachine(f.def, run.Run{ID: "r", Number: 1}, time.Second)
-	t.Cleanup(func() { m.close() })
+	m := newMachine(f.def, run.Run{ID: "r", Number: 1}, machineConfig{StuckAfter: time.Second})
+	t.Cleanup(m.Close)
 	m.replay.live.Store(true)
 	m.feed(input{kind: KindStarted, time: time.Unix(1, 0), data: run.MustMarshal(run.Started{Type: "test", Version: 1, Seed: "1"})})
 	return m
@@ -109,9 +111,9 @@ func TestADivergenceTakesTheEffectsToo(t *testing.T) {
 	t.Parallel()
 	m := begun(t, func(ctx Context) error { return Sleep(ctx, time.Hour) })
 	m.feed(input{kind: KindTimerFired, data: run.MustMarshal(run.Seq{Seq: 7})})
-	r := &live{m: m}
+	d := &driver{m: m}
 	a := &run.Advance{Records: []run.Record{{Kind: KindStepCompleted}}, Effects: managers.Emit("s", "t", nil)}
-	if r.reportHalt(a); len(a.Records) > 0 || len(a.Effects.Appends) > 0 || a.Block.Reason != reasonDivergence {
+	if d.reportHalt(a, func() iter.Seq2[event.Recorded, error] { return nil }); len(a.Records) > 0 || len(a.Effects.Appends) > 0 || a.Block.Reason != reasonDivergence {
 		t.Errorf("advance %+v", a)
 	}
 }

@@ -27,38 +27,6 @@ type Match struct {
 	After event.Position
 }
 
-// NextEvent returns a future of the first event that match selects. The wait can fail with:
-//
-//   - ErrorTooLarge: as CloudEvents JSON, the event exceeds 1 MiB minus 4 KiB. The details say
-//     where the event is.
-//   - ErrorCompacted: events after match.After were removed by retention, or by a purge of the
-//     stream that match names.
-func NextEvent(ctx Context, match Match) *Future[event.Recorded] {
-	m := ctx.s.m
-	m.enterChanging()
-	o := m.open(ctx.s, opEvent, match.Type)
-	if o.done {
-		return &Future[event.Recorded]{o}
-	}
-	if err := match.check(m.replay.recorded(KindEventAwaited, o.seq)); err != nil {
-		o.resolve(nil, run.Refusal(err))
-		return &Future[event.Recorded]{o}
-	}
-	if err := match.checkSelects(); err != nil && !m.replay.expects() {
-		m.refuseCode(run.Invalid("the wait for %s cannot get the event that it means: %s", match.Type, event.AsError(err).Message))
-		return &Future[event.Recorded]{o}
-	}
-	record := run.AwaitRecord{Type: match.Type, StreamPrefix: match.StreamPrefix, Match: match.Values, Filter: match.Filter, After: match.After}
-	if m.rules() >= replayrules.Defaults07 {
-		m.identify(o, run.MustMarshal(record))
-	}
-	record.Seq = o.seq
-	m.emitOpen(o, KindEventAwaited, run.MustMarshal(record), run.AwaitEvent{
-		Seq: o.seq, Type: match.Type, StreamPrefix: match.StreamPrefix, Filter: match.Filter, Match: maps.Clone(match.Values), After: match.After,
-	})
-	return &Future[event.Recorded]{o}
-}
-
 // check rejects a match that the cluster would refuse. It also rejects a match that no event can satisfy, because
 // the run would wait for ever. The second check is skipped if the history already records the wait.
 func (match *Match) check(recorded bool) error {
@@ -125,4 +93,31 @@ func (m *machine) applyEvent(in input, r run.EventReceived) {
 	}
 	o.value = event.Recorded{Event: e, Position: r.Position, Stream: r.Stream, Revision: r.Revision, Stamp: r.Stamp}
 	o.resolve(nil, nil)
+}
+
+// awaitEvent implements workflows.NextEvent.
+func awaitEvent(ctx Context, match Match) *op {
+	m := ctx.s.m
+	m.enterChanging()
+	o := m.open(ctx.s, opEvent, match.Type)
+	if o.done {
+		return o
+	}
+	if err := match.check(m.replay.recorded(KindEventAwaited, o.seq)); err != nil {
+		o.resolve(nil, run.Refusal(err))
+		return o
+	}
+	if err := match.checkSelects(); err != nil && !m.replay.expects() {
+		m.refuseCode(run.Invalid("the wait for %s cannot get the event that it means: %s", match.Type, event.AsError(err).Message))
+		return o
+	}
+	record := run.AwaitRecord{Type: match.Type, StreamPrefix: match.StreamPrefix, Match: match.Values, Filter: match.Filter, After: match.After}
+	if m.rules() >= replayrules.Defaults07 {
+		m.identify(o, run.MustMarshal(record))
+	}
+	record.Seq = o.seq
+	m.emitOpen(o, KindEventAwaited, run.MustMarshal(record), run.AwaitEvent{
+		Seq: o.seq, Type: match.Type, StreamPrefix: match.StreamPrefix, Filter: match.Filter, Match: maps.Clone(match.Values), After: match.After,
+	})
+	return o
 }

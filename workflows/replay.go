@@ -164,9 +164,6 @@ func (m *machine) matchRecorded(kind string, data []byte) event.Revision {
 	return next.revision
 }
 
-// Divergence says that the code of a run asks for another operation than the recorded one.
-type Divergence = run.Divergence
-
 const reasonDivergence = "divergence"
 
 // diverge stops the run's code, because the code has asked for another operation than the history records. It takes
@@ -192,14 +189,22 @@ func open(ops []*op) []*op {
 	return kept
 }
 
-// Check replays a recorded history with other code. It returns a *Divergence if the workflow's code asks for
-// another operation than the recorded one, or passes it another input. It returns an *Error if the code panics or
-// cannot decode a recorded value.
-//
-// A run can continue with the code if the error is nil, or a Divergence with InputChanged. For a failed run,
-// InputAstray says that its retry would be paused.
-func Check(d Defined, history []event.Recorded) error {
-	def := d.definition()
+func hasFailed(history []event.Recorded) bool {
+	return slices.ContainsFunc(history, func(e event.Recorded) bool { return e.Type == HistoryPrefix+KindFailed })
+}
+
+// wasReset reports whether the last input of a history is a reset.
+func wasReset(history []event.Recorded) bool {
+	for _, e := range slices.Backward(history) {
+		if kind := strings.TrimPrefix(e.Type, HistoryPrefix); classOf(kind) != classNote {
+			return kind == KindReset
+		}
+	}
+	return false
+}
+
+// checkHistory implements workflows.Check.
+func checkHistory(def *definition, history []event.Recorded) error {
 	if def.err != nil {
 		return def.err
 	}
@@ -207,10 +212,9 @@ func Check(d Defined, history []event.Recorded) error {
 	if wasReset(history) {
 		run.Rules = replayrules.AllInputs // the code may not have been called since the reset
 	}
-	m := newMachine(def, run, DefaultStuckAfter)
-	defer m.close()
+	m := newMachine(def, run, machineConfig{StuckAfter: defaultStuckAfter, ComparesCalls: true})
+	defer m.Close()
 	m.replay.rules = rulesOfHistory(history)
-	m.inputs.protection.on = true
 	if hasFailed(history) {
 		m.inputs.protection.failed = map[uint64]bool{}
 	}
@@ -242,18 +246,4 @@ func Check(d Defined, history []event.Recorded) error {
 		return d
 	}
 	return nil
-}
-
-func hasFailed(history []event.Recorded) bool {
-	return slices.ContainsFunc(history, func(e event.Recorded) bool { return e.Type == HistoryPrefix+KindFailed })
-}
-
-// wasReset reports whether the last input of a history is a reset.
-func wasReset(history []event.Recorded) bool {
-	for _, e := range slices.Backward(history) {
-		if kind := strings.TrimPrefix(e.Type, HistoryPrefix); classOf(kind) != classNote {
-			return kind == KindReset
-		}
-	}
-	return false
 }

@@ -14,21 +14,6 @@ import (
 	"github.com/edri-io/edri/internal/format/run"
 )
 
-// These values of Divergence.Input say how a call, such as a step, differs from the history in a replay.
-const (
-	// InputChanged says that the workflow's code passes a different input to a call, such as a step, than
-	// the history records. That fails only tests and checks, and the run continues.
-	InputChanged = run.InputChanged
-	// InputMoved says that the input of a call, such as a step, has changed, and that the workflow's code
-	// passes the recorded input to another call. It also says that the code takes another number of signals than the
-	// history records. The run is paused.
-	InputMoved = run.InputMoved
-	// InputAstray says that an unfinished step or other call may get a new effect id after a change of the code, or
-	// that other work may get the call's id. The run is paused until the workflow's code matches the history again,
-	// or a ChangeAnswer covers the call. If the Divergence has a Risk, a retry must accept RiskRepeat instead.
-	InputAstray = run.InputAstray
-)
-
 // maxInputNotes is the largest number of KindInputChanged events in one run's history.
 const maxInputNotes = 20
 
@@ -227,19 +212,19 @@ func (c *callInputs) firstChange() *Divergence {
 
 // noteChangedInputs adds KindInputChanged records to the run's next commit. They tell readers that a call, such as a
 // step, got a different input in a replay. A history gets at most one such event for each name of a call.
-func (r *live) noteChangedInputs(a *run.Advance) {
-	c := &r.m.inputs
-	if r.m.halt != nil || len(a.Records) == 0 && r.m.underway == 0 {
+func (d *driver) noteChangedInputs(a *run.Advance) {
+	c := &d.m.inputs
+	if d.m.halt != nil || len(a.Records) == 0 && d.m.underway == 0 {
 		return
 	}
 	var notes []run.Record
 	for _, call := range c.changed {
 		if len(c.noted) < maxInputNotes && !slices.Contains(c.noted, call.name) {
 			c.noted = append(c.noted, call.name)
-			r.h.cfg.reporter().Warn(warnings.ChangedCallInput, "the workflow's code has changed the input of a recorded call; check that the run skips or repeats no work",
-				"run", r.run.ID, "workflow", r.run.Type, "call", call.String())
+			d.log.Warn(warnings.ChangedCallInput, "the workflow's code has changed the input of a recorded call; check that the run skips or repeats no work",
+				"run", d.run.ID, "workflow", d.run.Type, "call", call.String())
 			data := run.MustMarshal(run.InputChange{Kind: call.kind, Name: call.name, First: call.seq})
-			notes = append(notes, run.Record{Kind: KindInputChanged, Time: r.h.clock.Now(), Data: data})
+			notes = append(notes, run.Record{Kind: KindInputChanged, Time: d.clock.Now(), Data: data})
 		}
 	}
 	a.Records = slices.Insert(a.Records, 0, notes...)
@@ -264,13 +249,13 @@ func (r *replay) compareWait(o *op, kind string, data []byte) {
 }
 
 // warnOfChangedWait logs the first changed wait that is still open after a replay.
-func (r *live) warnOfChangedWait() {
-	for _, wait := range r.m.replay.changedWaits {
-		if !wait.op.done && r.m.halt == nil {
-			r.h.cfg.reporter().Warn(warnings.ChangedWait, "the workflow's code has changed a wait that has begun; the run keeps the recorded duration or match",
-				"run", r.run.ID, "workflow", r.run.Type, "recorded", wait.recorded, "asked", wait.asked)
+func (d *driver) warnOfChangedWait() {
+	for _, wait := range d.m.replay.changedWaits {
+		if !wait.op.done && d.m.halt == nil {
+			d.log.Warn(warnings.ChangedWait, "the workflow's code has changed a wait that has begun; the run keeps the recorded duration or match",
+				"run", d.run.ID, "workflow", d.run.Type, "recorded", wait.recorded, "asked", wait.asked)
 			break
 		}
 	}
-	r.m.replay.changedWaits = nil
+	d.m.replay.changedWaits = nil
 }

@@ -29,7 +29,7 @@ type trial struct {
 // answerTrial answers replayrules.TrialQuery. A retry discards failures from the history, and the workflow's code must
 // still match the remaining events. The answer is the number of failures that can be discarded, counted from the end of
 // trial.Doubtful.
-func (h *host) answerTrial(def *definition, of run.Run, input json.RawMessage) (json.RawMessage, *Error) {
+func (p *replayer) answerTrial(def *definition, of run.Run, input json.RawMessage) (json.RawMessage, *Error) {
 	var t trial
 	if err := json.Unmarshal(input, &t); err != nil {
 		return nil, undecodable("input of a trial", err)
@@ -37,9 +37,9 @@ func (h *host) answerTrial(def *definition, of run.Run, input json.RawMessage) (
 	var failed error
 	first := sort.Search(len(t.Doubtful), func(i int) bool {
 		r := changes.Repair{Cut: t.Cut, Failures: slices.Concat(t.Doubtful[i:], t.Sure), Retry: true, Answers: t.Answers}
-		halt, err := h.replayRepair(def, of, &r, nil, false)
+		halt, err := p.replayRepair(def, of, &r, nil, false)
 		if halt != nil && len(t.Answers) > 0 {
-			halt, err = h.replayAnswered(def, of, &r)
+			halt, err = p.replayAnswered(def, of, &r)
 		}
 		if err != nil {
 			failed = err
@@ -50,7 +50,7 @@ func (h *host) answerTrial(def *definition, of run.Run, input json.RawMessage) (
 }
 
 // answerRepair answers replayrules.RepairQuery.
-func (h *host) answerRepair(def *definition, of run.Run, q *run.Query) (json.RawMessage, *Error) {
+func (p *replayer) answerRepair(def *definition, of run.Run, q *run.Query) (json.RawMessage, *Error) {
 	var r changes.Repair
 	if err := json.Unmarshal(q.Input, &r); err != nil {
 		return nil, undecodable("input of a repair's replay", err)
@@ -60,14 +60,14 @@ func (h *host) answerRepair(def *definition, of run.Run, q *run.Query) (json.Raw
 			r.Inputs = append(r.Inputs, changes.Input{Kind: e.Kind, Data: e.Data})
 		}
 	}
-	halt, err := h.replayAnswered(def, of, &r)
+	halt, err := p.replayAnswered(def, of, &r)
 	if err != nil {
 		return nil, run.ToError(err)
 	}
-	result := changes.Replayed{Done: halt == nil || halt.reason != reasonStuck} // a busy worker can seem stuck
+	result := changes.Replayed{Done: halt == nil || !halt.IsStuck()} // a busy worker can seem stuck
 	if halt != nil {
-		result.Pause = errortext.Cut(halt.err.Error(), run.MaxMessage)
-		if d, ok := halt.details.(*Divergence); ok {
+		result.Pause = errortext.Cut(halt.Err().Error(), run.MaxMessage)
+		if d := halt.Divergence(); d != nil {
 			result.Pause = "the code asks for " + d.Asked + ", but the history has " + d.Recorded
 			result.Risk = d.Risk
 			if run.Question(d) != nil {
@@ -80,15 +80,15 @@ func (h *host) answerRepair(def *definition, of run.Run, q *run.Query) (json.Raw
 
 // replayAnswered replays a repair, and applies the stored answers as the cluster would. It returns the fault that would
 // pause the run, or nil.
-func (h *host) replayAnswered(def *definition, of run.Run, r *changes.Repair) (*fault, error) {
+func (p *replayer) replayAnswered(def *definition, of run.Run, r *changes.Repair) (*fault, error) {
 	var answered []changes.Answered
 	for {
-		halt, err := h.replayRepair(def, of, r, answered, true)
+		halt, err := p.replayRepair(def, of, r, answered, true)
 		if halt == nil || len(answered) == maxAnswerRounds {
 			return nil, err
 		}
-		d, ok := halt.details.(*Divergence)
-		if !ok || run.Question(d) == nil {
+		d := halt.Divergence()
+		if d == nil || run.Question(d) == nil {
 			return halt, nil
 		}
 		decided, ok := changes.Decide(run.Question(d), r.Answers)
@@ -100,16 +100,16 @@ func (h *host) replayAnswered(def *definition, of run.Run, r *changes.Repair) (*
 }
 
 // replayRepair replays a repair once. With comparesCalls, it also finds the unfinished calls that the code has changed.
-func (h *host) replayRepair(def *definition, of run.Run, r *changes.Repair, answered []changes.Answered, comparesCalls bool) (*fault, error) {
-	history := h.repairedHistory(of, r, answered)
+func (p *replayer) replayRepair(def *definition, of run.Run, r *changes.Repair, answered []changes.Answered, comparesCalls bool) (*fault, error) {
+	history := p.repairedHistory(of, r, answered)
 	if r.Cut != 0 {
 		of.Advance = 0
 	}
-	m := newMachine(def, of, h.cfg.StuckAfter)
-	m.inputs.protection.on = comparesCalls
-	h.countWhileStuck(m)
-	defer h.closeMachine(m)
-	now := h.clock.Now()
+	config := p.Config
+	config.ComparesCalls = comparesCalls
+	m := newMachine(def, of, config)
+	defer m.Close()
+	now := p.Clock.Now()
 	if err := m.readRepairs(history); err != nil {
 		return nil, err
 	}
@@ -123,15 +123,16 @@ func (h *host) replayRepair(def *definition, of run.Run, r *changes.Repair, answ
 		}
 		m.previewEntries(entries, now)
 	}
-	if !m.halted() {
+	if !m.Status().Halted {
 		m.callLeft(now)
 	}
-	return m.halt, m.askAtDivergence(history)
+	err := m.askAtDivergence(history)
+	return m.Status().Fault, err
 }
 
 // repairedHistory yields the history that a run would have after a repair and after some answers.
-func (h *host) repairedHistory(of run.Run, r *changes.Repair, answered []changes.Answered) iter.Seq2[event.Recorded, error] {
-	last, now := of.History[len(of.History)-1].To, h.clock.Now()
+func (p *replayer) repairedHistory(of run.Run, r *changes.Repair, answered []changes.Answered) iter.Seq2[event.Recorded, error] {
+	last, now := of.History[len(of.History)-1].To, p.Clock.Now()
 	var added []event.Recorded
 	add := func(kind string, data []byte) {
 		e := event.Recorded{Revision: last + event.Revision(len(added)) + 1}
@@ -146,7 +147,9 @@ func (h *host) repairedHistory(of run.Run, r *changes.Repair, answered []changes
 		}
 		for _, in := range r.Inputs {
 			if in.Kind == KindChildCompleted && !r.Retry {
-				reset.Children = append(reset.Children, identityOf(in.Data).Seq)
+				var child run.Seq
+				_ = json.Unmarshal(in.Data, &child) // the replay reports invalid data
+				reset.Children = append(reset.Children, child.Seq)
 			}
 		}
 		add(KindReset, run.MustMarshal(reset))
@@ -155,7 +158,7 @@ func (h *host) repairedHistory(of run.Run, r *changes.Repair, answered []changes
 		add(KindChangesAnswered, a.Encode())
 	}
 	return func(yield func(event.Recorded, error) bool) {
-		for e, err := range h.cluster.History(h.base, of.ID, of.History) {
+		for e, err := range p.Cluster.History(p.Base, of.ID, of.History) {
 			if e.Revision > last {
 				break
 			}

@@ -163,16 +163,3 @@ func (o *op) restartsLater() bool {
 	}
 	return r.expects() && !r.recorded(KindStepStarted, o.seq) && !r.recorded(KindPermitAsked, o.seq)
 }
-
-// loadRepairs finds the events for machine.readRepairs. Each of them starts a new range of Run.History, so loadRepairs
-// reads only the first event of each later range.
-func (h *host) loadRepairs(m *machine, run *run.Run) error {
-	if len(run.History) < 2 {
-		return nil
-	}
-	begins := make([]Range, 0, len(run.History)-1)
-	for _, part := range run.History[1:] {
-		begins = append(begins, Range{From: part.From, To: part.From, Since: part.Since})
-	}
-	return m.readRepairs(h.cluster.History(h.base, run.ID, begins))
-}

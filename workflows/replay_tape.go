@@ -339,3 +339,25 @@ func (m *machine) callLeft(now time.Time) {
 		m.callCode()
 	}
 }
+
+// previewEntries calls the workflow's code with the inputs that no worker has consumed yet, so that a query
+// reflects them. It skips updates, because they may still be refused.
+func (m *machine) previewEntries(entries []run.Entry, now time.Time) {
+	if m.run.Rules >= replayrules.AllInputs && !m.halted() {
+		m.callAt(now)
+	}
+	for i := range entries {
+		e := &entries[i]
+		if e.Kind == KindUpdate || m.halted() {
+			continue
+		}
+		m.give(input{kind: e.Kind, time: e.Time, data: e.Data})
+		if m.run.Rules < replayrules.AllInputs {
+			m.callCode()
+		}
+	}
+	if m.call.open && !m.halted() {
+		m.callCode()
+	}
+	m.call = call{}
+}

@@ -25,13 +25,6 @@ const ErrorProblem = "edri.problem"
 // maxRequestErrorBytes limits FailedRequest.Error. The history has the whole response.
 const maxRequestErrorBytes = 1 << 10
 
-// Request is a step that another program does. The workflow sends a request event, and a manager
-// that handles its type answers it. In and Out are encoded as JSON.
-type Request[In, Out any] struct {
-	typ     string
-	options RequestOptions
-}
-
 // RequestOptions say how a request is made.
 type RequestOptions struct {
 	// Stream is the stream to which the requests are appended. The default is their subject, or else their source.
@@ -50,47 +43,6 @@ type requestCall struct {
 	typ     string
 	options RequestOptions
 	data    json.RawMessage
-}
-
-// NewRequest returns a Request that sends events of the given type.
-func NewRequest[In, Out any](typ string, options ...RequestOptions) Request[In, Out] {
-	r := Request[In, Out]{typ: typ}
-	if len(options) > 0 {
-		r.options = options[0]
-	}
-	r.options.Timeout = cmp.Or(r.options.Timeout, DefaultRequestTimeout)
-	return r
-}
-
-// Do sends a request and waits for the response. An error is an *Error.
-func (r Request[In, Out]) Do(ctx Context, in In) (Out, error) {
-	f := r.Start(ctx, in)
-	return f.get(ctx.s, f.o.m.co.current)
-}
-
-// Start sends a request.
-func (r Request[In, Out]) Start(ctx Context, in In) *Future[Out] {
-	m := ctx.s.m
-	m.enterChanging()
-	o := m.open(ctx.s, opRequest, r.typ)
-	if o.done {
-		return &Future[Out]{o}
-	}
-	data, err := m.encodeSent("data of request "+r.typ, in, lossless.OwnType)
-	options := r.options
-	options.Timeout = min(max(run.MinRequestTimeout, options.Timeout), run.MaxRequestTimeout)
-	if err == nil && options.Timeout != r.options.Timeout && !m.replay.recorded(KindRequestSent, o.seq) {
-		err = run.Invalid("request %s: a timeout of %v is not within 1 ms and 30 days", r.typ, r.options.Timeout)
-	}
-	if err != nil {
-		o.resolve(nil, err)
-		return &Future[Out]{o}
-	}
-	o.request = &requestCall{r.typ, options, data}
-	m.identify(o, data, options.Stream, options.Subject)
-	o.attempt = 1
-	m.send(o)
-	return &Future[Out]{o}
 }
 
 // send adds the record and the command that make the cluster send the current attempt of a request.
@@ -191,4 +143,29 @@ func (m *machine) failRequest(o *op, err *Error) {
 func (m *machine) jitter(o *op) float64 {
 	seed, _ := strconv.ParseUint(m.begun.Seed, 10, 64)
 	return rand.New(rand.NewPCG(seed, o.seq<<16|uint64(o.attempt))).Float64()
+}
+
+// startRequest implements workflows.Request.Start.
+func startRequest(ctx Context, typ string, options RequestOptions, in any) *op {
+	m := ctx.s.m
+	m.enterChanging()
+	o := m.open(ctx.s, opRequest, typ)
+	if o.done {
+		return o
+	}
+	data, err := m.encodeSent("data of request "+typ, in, lossless.OwnType)
+	timeout := cmp.Or(options.Timeout, DefaultRequestTimeout)
+	options.Timeout = min(max(run.MinRequestTimeout, timeout), run.MaxRequestTimeout)
+	if err == nil && options.Timeout != timeout && !m.replay.recorded(KindRequestSent, o.seq) {
+		err = run.Invalid("request %s: a timeout of %v is not within 1 ms and 30 days", typ, timeout)
+	}
+	if err != nil {
+		o.resolve(nil, err)
+		return o
+	}
+	o.request = &requestCall{typ, options, data}
+	m.identify(o, data, options.Stream, options.Subject)
+	o.attempt = 1
+	m.send(o)
+	return o
 }

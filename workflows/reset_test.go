@@ -63,8 +63,8 @@ var beforeReset = []string{
 
 func TestARunThatWasResetAsksAgainForWhatItWaitsFor(t *testing.T) {
 	t.Parallel()
-	m := newMachine(waits.definition(), run.Run{ID: "r", Number: 9, Type: "waits", Version: 1}, time.Minute)
-	defer m.close()
+	m := newMachine(waits.definition(), run.Run{ID: "r", Number: 9, Type: "waits", Version: 1}, machineConfig{StuckAfter: time.Minute})
+	defer m.Close()
 	err := m.replayAll(func(yield func(event.Recorded, error) bool) {
 		for _, e := range told(beforeReset...) {
 			if !yield(e, nil) {

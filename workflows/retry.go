@@ -61,3 +61,15 @@ func (r *Retry) again(attempt int, err *Error, random func() float64) (time.Dura
 	// Round to milliseconds, which are precise enough and easier to read in a history.
 	return max(time.Millisecond, time.Duration(wait).Round(time.Millisecond)), true
 }
+
+// failsAfter returns the number of attempts after which the workflow's code gets an error of this type. It
+// returns 0 if the code never gets the error.
+func failsAfter(r *Retry, errorType string) int {
+	switch {
+	case slices.Contains(r.NonRetryable, errorType):
+		return 1
+	case r.Exhausted == Pause:
+		return 0
+	}
+	return r.Attempts
+}

@@ -8,8 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -24,7 +22,7 @@ import (
 const (
 	DefaultCacheSize  = 1000
 	DefaultSteps      = 100
-	DefaultStuckAfter = 10 * time.Second
+	DefaultStuckAfter = defaultStuckAfter
 	DefaultGrace      = 5 * time.Second
 )
 
@@ -63,8 +61,8 @@ func (c Config) normalised() (Config, error) {
 		return c, err
 	}
 	if c.Name == "" {
-		host, _ := os.Hostname() // the name is only for display, so an error does not matter
-		c.Name = fmt.Sprintf("%s/%d", host, os.Getpid())
+		hostname, _ := os.Hostname() // the name is only for display, so an error does not matter
+		c.Name = fmt.Sprintf("%s/%d", hostname, os.Getpid())
 	}
 	c.CacheSize = cmp.Or(c.CacheSize, DefaultCacheSize)
 	c.Steps = cmp.Or(c.Steps, DefaultSteps)
@@ -74,33 +72,12 @@ func (c Config) normalised() (Config, error) {
 	return c, nil
 }
 
-func (c Config) reporter() warnings.Reporter {
-	return warnings.Reporter{Logger: c.Logger, Silence: c.Silence}
-}
-
 // Runner is a worker of workflows: it runs their code and their steps.
 type Runner struct {
-	cfg   Config
-	defs  []*definition // sorted by ascending version
-	slots chan struct{} // a semaphore with a token for each running step function
-	// This is the number of steps that are running or waiting to run.
-	wanted    atomic.Int64
-	abandoned abandoned
-	suspects  suspectGate
-	stats     stats
+	cfg    Config
+	defs   []*definition // sorted by ascending version
+	worker *worker
 }
-
-// Stats count a Runner's work since it was made.
-type Stats struct {
-	Held     int64 // runs in memory
-	Steps    int64 // step functions that run
-	Replays  int64 // runs whose code was run again over their history
-	Advances int64 // successful commits of the runs' progress
-	Blocked  int64 // runs paused by a replay mismatch, a panic, stuck code or a step without attempts left
-	Stuck    int64 // abandoned goroutines that have not ended
-}
-
-type stats struct{ held, steps, replays, advances, blocked, stuck atomic.Int64 }
 
 // NewRunner returns a runner for the workflows. They may include several versions of one workflow.
 func NewRunner(cfg Config, workflows ...Defined) (*Runner, error) {
@@ -109,9 +86,10 @@ func NewRunner(cfg Config, workflows ...Defined) (*Runner, error) {
 		return nil, err
 	}
 	warnings.SilenceInProcess(cfg.Silence)
-	r := &Runner{cfg: cfg, slots: make(chan struct{}, cfg.Steps)}
-	r.abandoned.withoutSlot = make(chan struct{}, cfg.Steps)
-	r.abandoned.slots = make(chan struct{})
+	r := &Runner{cfg: cfg, worker: newWorker(workerConfig{
+		Name: cfg.Name, CacheSize: cfg.CacheSize, Steps: cfg.Steps, StuckAfter: cfg.StuckAfter, Grace: cfg.Grace,
+		Log: warnings.Reporter{Logger: cfg.Logger, Silence: cfg.Silence},
+	})}
 	if len(workflows) == 0 {
 		return nil, event.Errorf(event.CodeInvalid, "a runner needs a workflow; pass at least one to NewRunner")
 	}
@@ -132,13 +110,7 @@ func NewRunner(cfg Config, workflows ...Defined) (*Runner, error) {
 }
 
 // Stats returns the runner's counts.
-func (r *Runner) Stats() Stats {
-	s := &r.stats
-	return Stats{
-		Held: s.held.Load(), Steps: s.steps.Load(), Replays: s.replays.Load(),
-		Advances: s.advances.Load(), Blocked: s.blocked.Load(), Stuck: s.stuck.Load(),
-	}
-}
+func (r *Runner) Stats() Stats { return r.worker.Stats() }
 
 // longSilence is how long a worker waits for the cluster's answer before it logs a warning.
 const longSilence = 5 * time.Second
@@ -154,7 +126,7 @@ const longSilence = 5 * time.Second
 // If CheckEnv is set, Run replays the histories in that folder instead, and returns.
 func (r *Runner) Run(ctx context.Context, c Cluster) error {
 	if check := checking.Of(ctx); check != nil {
-		return r.checkInstead(check)
+		return checkInstead(check, r.defs)
 	}
 	for {
 		epoch, err := r.define(ctx, c)
@@ -167,7 +139,7 @@ func (r *Runner) Run(ctx context.Context, c Cluster) error {
 			continue
 		}
 		if err == nil {
-			err = r.work(ctx, c, epoch)
+			err = r.worker.work(ctx, c, epoch, r.defs)
 		}
 		if event.CodeOf(err) != event.CodeEpochChanged {
 			return err
@@ -212,41 +184,4 @@ func (r *Runner) ask(d *definition, call func() error) error {
 		return fmt.Errorf("define workflow %s: %w", d.name, err)
 	}
 	return nil
-}
-
-// work runs all hosts (the runner's connections to the leader) until ctx ends or a host fails permanently.
-// When it returns, the worker holds no runs.
-func (r *Runner) work(ctx context.Context, c Cluster, epoch event.Epoch) error {
-	hosts := r.hosts(c, epoch)
-	errs := make([]error, len(hosts))
-	var wg sync.WaitGroup
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	for i, h := range hosts {
-		h.alwaysReplays = checking.ReplaysEachTurn(ctx)
-		wg.Go(func() {
-			if errs[i] = h.work(ctx); errs[i] != nil {
-				cancel()
-			}
-		})
-	}
-	wg.Wait()
-	return errors.Join(errs...)
-}
-
-// hosts distributes the workflows over several connections (type host), which the leader sees as separate workers.
-// Each connection serves at most one version of each workflow. The first connection gets the newest versions.
-func (r *Runner) hosts(c Cluster, epoch event.Epoch) []*host {
-	var hosts []*host
-	nth := make(map[string]int)
-	for _, d := range slices.Backward(r.defs) {
-		n := nth[d.name]
-		nth[d.name]++
-		if n == len(hosts) {
-			hosts = append(hosts, newHost(r, c))
-			hosts[n].epoch = epoch
-		}
-		hosts[n].defs[Workflow{Type: d.name, Version: d.version}] = d
-	}
-	return hosts
 }

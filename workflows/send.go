@@ -20,18 +20,6 @@ type sendRecord struct {
 	At   time.Time `json:"at,omitzero"`
 }
 
-// SendTo sends the signal from a workflow's code to the latest run with the ID, as SignalRun does.
-func (s SignalOf[In]) SendTo(ctx Context, run string, in In) error {
-	return SignalRun(ctx, run, s.name, in)
-}
-
-// SignalRun sends a signal to the latest run with the ID, exactly once, and waits until it is committed. An
-// error is an *Error, of type ErrorNotFound if there is no such run, and "edri.run_ended" if it has ended.
-func SignalRun(ctx Context, run, name string, in any) error {
-	_, err := awaitSent(ctx, sendSignal(ctx, run, name, in))
-	return err
-}
-
 func sendSignal(ctx Context, id, name string, in any) *op {
 	return send(ctx, KindSignalSent, func(o *op, c *run.Send, r *sendRecord) error {
 		input, err := ctx.s.m.encodeSent("input of signal "+name, in, lossless.OwnType)
@@ -41,26 +29,13 @@ func sendSignal(ctx Context, id, name string, in any) *op {
 	})
 }
 
-// Spawn starts a run from a workflow's code, as SpawnNamed does.
-func (f *Function[In, Out]) Spawn(ctx Context, in In, options ...StartOptions) (RunID, error) {
-	return SpawnNamed(ctx, f.def.name, in, append(options, StartOptions{})[0])
-}
-
-// SpawnNamed starts a run, exactly once, and waits until its start is committed. Unlike a child, the run is
-// independent: nothing that happens to either run reaches the other. It inherits only the correlation, the
-// priority and Options.Inherit. With ConflictUse and a Signal, a run that is under way gets the signal. An error is an *Error.
-func SpawnNamed(ctx Context, workflow string, in any, options StartOptions) (RunID, error) {
-	number, err := awaitSent(ctx, sendStart(ctx, workflow, in, &options))
-	return RunID{ID: options.ID, Number: number}, err
-}
-
 // sendStart starts an operation that spawns a run. If options.ID is empty, it sets the default ID there.
 func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op {
 	m := ctx.s.m
 	return send(ctx, KindRunStarted, func(o *op, c *run.Send, r *sendRecord) error {
 		chosenID := options.ID
 		options.ID = cmp.Or(options.ID, m.lastingIDOf(KindRunStarted, c.Seq))
-		start, err := (&definition{name: workflow}).start(in, *options)
+		start, err := newStart(workflow, in, *options)
 		m.identify(o, start.Input, KindRunStarted, workflow, chosenID)
 		c.Start, r.ID, r.Type = &start, start.ID, workflow
 		if err != nil {
@@ -78,13 +53,6 @@ func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op 
 		err = cmp.Or(err, m.inheritMemo(&start))
 		return cmp.Or(err, run.CheckStart(&start))
 	})
-}
-
-// EmitAt makes the cluster append an event at the given time, exactly once, even if the run has ended by then. It
-// waits until the cluster has accepted the event. data is as in managers.Effects.Emit. An error is an *Error.
-func EmitAt(ctx Context, at time.Time, stream, typ string, data any) error {
-	_, err := awaitSent(ctx, sendLater(ctx, at, stream, typ, data))
-	return err
 }
 
 func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
@@ -164,4 +132,46 @@ func (m *machine) applySent(in input, a answered) {
 		o.value = a.Run
 		o.resolve(nil, nil)
 	}
+}
+
+// StartOptions say how a run is started. The zero StartOptions are the defaults.
+type StartOptions struct {
+	// ID names the run. By default, a new ID is generated. If you set ID and ReuseNever, you can safely repeat a start
+	// that got no answer. The error code "exists" then means that the run was started before.
+	ID    string
+	Reuse ReusePolicy // whether the ID of an ended run may be used again
+	// Conflict says what happens if a run with this ID is in progress.
+	Conflict ConflictPolicy
+	// Delay is how long the run waits before its code is called.
+	Delay time.Duration
+	// Timeout is how long the run may take before it fails, not counting Delay; 0: no limit.
+	Timeout    time.Duration
+	Attributes map[string]any // searchable values, which the workflow must declare
+	Memo       any            // encoded as JSON; at most 32 KiB
+	// Correlation is the correlation id in each event of the run and of its effects. The default is the run's ID.
+	Correlation string
+	// Signal is the first signal of the new run. If the start uses an existing run, that run gets it.
+	// SignalOf.Message makes a Signal.
+	Signal *Signal
+	// Priority applies when the run, its steps or its children wait in a queue. It is 1 (highest) to 5, and 0 means 3.
+	Priority int
+	// Cause says why the run starts, and decides its effect ids; see Start.Cause. By default, the cause of
+	// a spawned run is the call that spawns it.
+	Cause string
+	// PassSignal gives Signal to the next run even if the existing run is canceled or times out. See Start.PassSignal.
+	PassSignal bool
+}
+
+// newStart builds the Start for a run that is not a child.
+func newStart(workflow string, in any, with StartOptions) (s Start, err error) {
+	s = Start{
+		ID: with.ID, Type: workflow, Reuse: with.Reuse, Conflict: with.Conflict, Delay: with.Delay, Timeout: with.Timeout,
+		Attributes: with.Attributes, Correlation: with.Correlation, Signal: with.Signal, Priority: with.Priority, Cause: with.Cause,
+		PassSignal: with.PassSignal,
+	}
+	s.Input, err = encodeOutside("input of workflow "+workflow, in)
+	if err == nil && with.Memo != nil {
+		s.Memo, err = encodeOutside("memo of workflow "+workflow, with.Memo)
+	}
+	return s, err
 }

@@ -11,39 +11,25 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// Channel receives the signals with one name. Signals are kept in order until the workflow's code receives
-// them. After ContinueAsNew, the new run gets the unreceived signals.
-type Channel[T any] struct {
+// channel receives the signals with one name.
+type channel[T any] struct {
 	m    *machine
 	name string
 }
 
-// Signals returns the channel of the signals of a name, whose input is decoded into T.
-func Signals[T any](ctx Context, name string) Channel[T] {
+// openChannel implements workflows.Signals.
+func openChannel[T any](ctx Context, name string) channel[T] {
 	ctx.s.m.enter()
-	return Channel[T]{ctx.s.m, name}
+	return channel[T]{ctx.s.m, name}
 }
 
-func (c Channel[T]) index() int {
+func (c channel[T]) index() int {
 	return slices.IndexFunc(c.m.signals(), func(s run.SignalReceived) bool { return s.Name == c.name })
 }
 
-func (c Channel[T]) ready() bool {
+func (c channel[T]) ready() bool {
 	i := c.index()
 	return 0 <= i && i < c.m.timely()
-}
-
-func (c Channel[T]) failure() error { return nil }
-func (c Channel[T]) signal() string { return c.name }
-
-// signalsOf returns the signal names of the channels in list.
-func signalsOf(list []Awaitable) (names []string) {
-	for _, a := range list {
-		if c, ok := a.(interface{ signal() string }); ok {
-			names = append(names, c.signal())
-		}
-	}
-	return names
 }
 
 // maxAwaitedSignals limits the number of names in Advance.Signals.
@@ -86,13 +72,8 @@ func shownSignals(names []string) []string {
 	return names[:min(len(names), maxAwaitedSignals)]
 }
 
-// Receive waits for a signal. It returns an *Error if ctx is canceled, or if the signal's input cannot be decoded into
-// T (ErrorInvalid). Such a signal still counts as received, so the workflow's code can continue with the next one.
-//
-// If the workflow's function returns that decoding error, the run does not fail: a bad signal must
-// not end a run. The run is paused until the code is fixed or the run is reset. To fail the run,
-// return a different error. To accept any JSON, use a channel of json.RawMessage.
-func (c Channel[T]) Receive(ctx Context) (T, error) {
+// Receive implements workflows.Channel.Receive.
+func (c channel[T]) Receive(ctx Context) (T, error) {
 	s := ctx.s
 	co := c.m.enterChanging()
 	if !c.ready() {
@@ -108,19 +89,18 @@ func (c Channel[T]) Receive(ctx Context) (T, error) {
 	return value, err
 }
 
-// TryReceive receives a signal without waiting; ok reports whether there was one.
-func (c Channel[T]) TryReceive(Context) (value T, ok bool, err error) {
+// TryReceive implements workflows.Channel.TryReceive.
+func (c channel[T]) TryReceive() (value T, ok bool, err error) {
 	c.m.enterChanging()
 	return c.take()
 }
 
-// ReceiveFor waits up to d for a signal, with a durable timer; ok reports whether one arrived. It
-// returns the errors of Receive and of the timer. A signal that came after the timer had fired stays in the channel.
-func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, err error) {
+// ReceiveFor implements workflows.Channel.ReceiveFor.
+func (c channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, err error) {
 	c.m.enterChanging()
 	if !c.ready() {
 		timer := c.m.setTimer(ctx.s, d)
-		if _, err := First(ctx, c, &Future[struct{}]{timer}); err != nil {
+		if _, err := awaitFirstN(ctx, 1, c.Waitable(), timer.Waitable()); err != nil {
 			return value, false, err
 		}
 		if !c.ready() { // the timer has fired, or is canceled with ctx
@@ -131,8 +111,8 @@ func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, 
 	return c.take()
 }
 
-// Len returns how many signals are waiting.
-func (c Channel[T]) Len() int {
+// Len implements workflows.Channel.Len.
+func (c channel[T]) Len() int {
 	co := c.m.enter()
 	signals := c.m.signals()
 	if co.poll { // a condition of Await must not yet see signals that came after a timer
@@ -147,7 +127,7 @@ func (c Channel[T]) Len() int {
 	return n
 }
 
-func (c Channel[T]) take() (value T, ok bool, err error) {
+func (c channel[T]) take() (value T, ok bool, err error) {
 	i := c.index()
 	if i < 0 {
 		return value, false, nil
@@ -203,3 +183,6 @@ func (u *unfinishedWork) reportLostSignals(report *unfinishedWork) {
 		}
 	}
 }
+
+// Waitable returns the channel in the form that FirstN and All take.
+func (c channel[T]) Waitable() waitable { return waitable{signals: channel[struct{}](c)} }

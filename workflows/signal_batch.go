@@ -17,24 +17,15 @@ type BatchOptions struct {
 	Within time.Duration // how long to wait in all, once the batch has its first signal; 0: no such limit
 }
 
-// ReceiveBatch waits for a batch of these signals, as Channel.ReceiveBatch does.
-func (s SignalOf[In]) ReceiveBatch(ctx Context, options BatchOptions) ([]In, error) {
-	return Signals[In](ctx, s.name).ReceiveBatch(ctx, options)
-}
-
-// ReceiveBatch waits for a signal, and then for more until the batch is complete. It returns at least one
-// signal, oldest first. To debounce, use the last one. The signals stay in the channel until ReceiveBatch
-// returns, so a cancel loses none.
-//
-// A batch ends before a signal that cannot be decoded. The next call takes that signal alone, and fails as Receive does.
-func (c Channel[T]) ReceiveBatch(ctx Context, options BatchOptions) ([]T, error) {
+// ReceiveBatch implements workflows.Channel.ReceiveBatch.
+func (c channel[T]) ReceiveBatch(ctx Context, options BatchOptions) ([]T, error) {
 	c.m.enterChanging()
 	if options.Max < 0 || options.Quiet < 0 || options.Within < 0 {
 		return nil, run.Invalid("batch of signal %s: Max, Quiet and Within must not be negative: %+v", c.name, options)
 	}
 	options.Max = cmp.Or(options.Max, defaultBatch)
 	for {
-		if _, err := First(ctx, c); err != nil {
+		if _, err := awaitFirstN(ctx, 1, c.Waitable()); err != nil {
 			return nil, err
 		}
 		if err := c.awaitBatch(ctx.s, options); err != nil {
@@ -48,7 +39,7 @@ func (c Channel[T]) ReceiveBatch(ctx Context, options BatchOptions) ([]T, error)
 
 // countTimely returns how many of the channel's signals can wake waiting code now. It leaves out signals
 // that must wait until the workflow's code has seen an earlier timer.
-func (c Channel[T]) countTimely() (n int) {
+func (c channel[T]) countTimely() (n int) {
 	for _, s := range c.m.signals()[:c.m.timely()] {
 		if s.Name == c.name {
 			n++
@@ -58,7 +49,7 @@ func (c Channel[T]) countTimely() (n int) {
 }
 
 // awaitBatch waits until a batch that has its first signal is complete.
-func (c Channel[T]) awaitBatch(s *scope, options BatchOptions) error {
+func (c channel[T]) awaitBatch(s *scope, options BatchOptions) error {
 	if c.countTimely() >= options.Max || options.Quiet == 0 && options.Within == 0 {
 		return nil
 	}
@@ -79,7 +70,7 @@ func (c Channel[T]) awaitBatch(s *scope, options BatchOptions) error {
 }
 
 // takeBatch takes at least one signal, and at most n.
-func (c Channel[T]) takeBatch(n int) ([]T, error) {
+func (c channel[T]) takeBatch(n int) ([]T, error) {
 	batch := make([]T, 0, n)
 	for len(batch) < n {
 		if len(batch) > 0 && decode(c.m.unread[c.index()].Input, new(T)) != nil {

@@ -5,25 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"reflect"
 	"time"
 
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/run"
-	"github.com/edri-io/edri/managers"
 )
-
-// Step is a Go function that a workflow calls to do its work. Unlike workflow code, it may do
-// anything, and its result is recorded.
-//
-// It runs at least once: if a worker is lost before the result was committed, it runs again. Use EffectID to
-// deduplicate its effects outside the cluster.
-//
-// With one attempt (Retry.Attempts 1) it runs at most once. Its start is committed before it runs. If the worker is
-// lost then, it fails with ErrorUnknown. A worker that stops gracefully either runs the step or leaves it to the
-// next worker.
-type Step[In, Out any] struct{ spec *stepSpec }
 
 // StepOptions are a step's policies. A timeout of 0 means no limit.
 type StepOptions struct {
@@ -53,7 +39,8 @@ type stepSpec struct {
 	options StepOptions
 	// namedRetry is the retry policy as the last call of With has named it, or nil; see step_stored.go.
 	namedRetry *Retry
-	call       func(ctx context.Context, input json.RawMessage) (json.RawMessage, error)
+	// call runs the step's Go function. It is nil if the function is in another language.
+	call func(ctx context.Context, input json.RawMessage) (json.RawMessage, error)
 	// check returns an error if the workflow's code cannot decode a result.
 	check func(result json.RawMessage) error
 	err   error // set if the arguments of NewStep were invalid
@@ -68,72 +55,6 @@ type stepCall struct {
 
 // once reports whether the step runs at most once.
 func (s *stepSpec) once() bool { return s.options.Retry.Attempts == 1 }
-
-// NewStep returns a step that runs f. The name identifies the step in histories.
-func NewStep[In, Out any](name string, f func(context.Context, In) (Out, error), options ...StepOptions) Step[In, Out] {
-	s := &stepSpec{name: name}
-	if len(options) > 0 {
-		s.options = options[0]
-	}
-	s.err = event.CheckName("step", name)
-	if f == nil {
-		s.err = event.Errorf(event.CodeInvalid, "step %s: has no function", name)
-	}
-	s.call = func(ctx context.Context, input json.RawMessage) (json.RawMessage, error) {
-		var in In
-		if err := decode(input, &in); err != nil {
-			return nil, undecodable("input of step "+name, err)
-		}
-		out, err := f(ctx, in)
-		if err != nil {
-			return nil, err
-		}
-		return encodeResult(ctx, "result of step "+name, out, lossless.ReaderOf[Out]())
-	}
-	s.check = func(result json.RawMessage) error {
-		var out Out
-		if err := decode(result, &out); err != nil {
-			return undecodable("result of step "+name, err)
-		}
-		return nil
-	}
-	return Step[In, Out]{s}
-}
-
-// Do runs the step and waits for its result. An error is an *Error.
-func (s Step[In, Out]) Do(ctx Context, in In) (Out, error) {
-	f := s.Start(ctx, in)
-	return f.get(ctx.s, f.o.m.co.current)
-}
-
-// Start starts the step without waiting for it. If ctx is canceled, the context of the step's function is
-// canceled too. The result is still whatever the function returns. After a timeout of WithHardTimeout, the
-// function has one second to return. Then the step fails as canceled, and may still take effect.
-func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
-	m := ctx.s.m
-	m.enterChanging()
-	o := m.open(ctx.s, opStep, s.spec.name)
-	if o.done {
-		return &Future[Out]{o}
-	}
-	call, err := m.newStepCall(o, s.spec, in, lossless.ReaderOf[In]())
-	if s.spec.err != nil {
-		err = run.Refusal(s.spec.err)
-	}
-	if err == nil {
-		err = s.spec.options.checkQueue()
-	}
-	if err != nil {
-		if o.state != opQueued {
-			o.state = opBlocked // so that o.resolve does not decrement m.underway
-		}
-		o.resolve(nil, err)
-		return &Future[Out]{o}
-	}
-	o.step = call
-	m.queueOrBegin(o)
-	return &Future[Out]{o}
-}
 
 // begin starts an attempt of a step, or first makes the step wait in its queue if it has a queue. The step
 // must not be counted in m.underway.
@@ -286,61 +207,37 @@ type stepBlocked struct {
 
 const reasonStepFailed = "step failed"
 
-// With returns the same step with other options. It keeps each option that is zero in options, also within Retry. To
-// remove options, call With(StepOptions{}) first, which removes them all.
-func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
-	spec := *s.spec
-	spec.namedRetry = new(options.Retry)
-	if !reflect.ValueOf(options).IsZero() {
-		keepUnset(reflect.ValueOf(&options).Elem(), reflect.ValueOf(s.spec.options))
+// startStep implements workflows.Step.Start.
+func startStep(ctx Context, spec *stepSpec, in any, reader lossless.Reader) *op {
+	m := ctx.s.m
+	m.enterChanging()
+	o := m.open(ctx.s, opStep, spec.name)
+	if o.done {
+		return o
 	}
-	spec.options = options
-	return Step[In, Out]{&spec}
-}
-
-// WithKey returns the same step with another key for the per-key limits of its queue.
-func (s Step[In, Out]) WithKey(key string) Step[In, Out] {
-	spec := *s.spec
-	spec.options.Key = key
-	return Step[In, Out]{&spec}
-}
-
-// keepUnset gives the zero fields of a struct the values that they have in old.
-func keepUnset(given, old reflect.Value) {
-	for i := range given.NumField() {
-		switch field := given.Field(i); {
-		case field.Kind() == reflect.Struct:
-			keepUnset(field, old.Field(i))
-		case field.IsZero():
-			field.Set(old.Field(i))
+	call, err := m.newStepCall(o, spec, in, reader)
+	if spec.err != nil {
+		err = run.Refusal(spec.err)
+	}
+	if err == nil {
+		err = spec.options.checkQueue()
+	}
+	if err != nil {
+		if o.state != opQueued {
+			o.state = opBlocked // so that o.resolve does not decrement m.underway
 		}
+		o.resolve(nil, err)
+		return o
 	}
+	o.step = call
+	m.queueOrBegin(o)
+	return o
 }
 
-type taskKey struct{}
-
-// taskOf returns the attempt that ctx belongs to.
-func taskOf(ctx context.Context) *task {
-	t, ok := ctx.Value(taskKey{}).(*task)
-	if !ok {
-		panic("workflows: the context is not that of a step's function")
-	}
-	return t
-}
-
-// Effects returns the step's effects, to which its function can add events and changes of keys.
-// They are committed together with the step's result, or not at all if the step fails. Do not use
-// them after the function has returned.
-func Effects(ctx context.Context) *managers.Effects { return &taskOf(ctx).effects }
-
-// EffectID returns an id that is unique to a step and the same for all its attempts. Use it as the
-// idempotency key in external systems. It survives a deploy and a retry of the run. After a restore, a step
-// with the same name and input has the same id again. A reset gives unfinished steps other ids.
-func EffectID(ctx context.Context) string {
-	t := taskOf(ctx)
-	t.gaveEffectID.Store(true)
-	return t.ids.step(t.r.run.ID)
-}
-
-// Attempt returns the number of the step's current attempt, counting from 1.
-func Attempt(ctx context.Context) int { return taskOf(ctx).attempt }
+// The names of a step's timeouts, as they appear in the details of an ErrorTimeout.
+const (
+	timeoutScheduleToStart = "schedule_to_start"
+	timeoutStartToClose    = "start_to_close"
+	timeoutScheduleToClose = "schedule_to_close"
+	timeoutHeartbeat       = "heartbeat"
+)

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/internal/worker/middleware"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows/internal/goroutines"
 )
@@ -29,39 +30,27 @@ var (
 // task is an attempt of a step on a worker. It waits until the worker has room, runs the step function, and
 // reports one result to the run.
 type task struct {
-	r       *live
-	seq     uint64
-	attempt int
-	step    *stepCall
-	ids     effectIDs
-	memo    json.RawMessage
-	around  []managers.Middleware
-	asked   time.Time
-	before  json.RawMessage  // the last heartbeat details of earlier attempts, or nil
-	after   time.Duration    // backoff to wait before the attempt starts
+	dueStep
+	set     *attemptSet
+	worker  *stepWorker
+	run     *run.Run
 	foreign *foreign.Attempt // the attempt in the SDK; nil for Go code
-	// firstBegan is when the attempt's first call began. It is zero unless the task repeats it after a conflict.
-	firstBegan time.Time
+
 	// attached is true if an SDK started the attempt while it was connected to another host process. The duration
 	// (age) is how long the attempt had run by then.
 	attached bool
 	age      time.Duration
-	// These fields say whether the step may have crashed earlier workers; see task_crash_suspects.go.
-	losses  int
-	suspect bool
-	blamed  bool
-
-	ctx    context.Context
-	cancel context.CancelCauseFunc
-	began  time.Time
-	once   sync.Once // ensures that only one result is reported
+	ctx      context.Context
+	cancel   context.CancelCauseFunc
+	began    time.Time
+	once     sync.Once // ensures that only one result is reported
 
 	state   atomic.Int32 // whether the attempt waits, has begun or was withdrawn; see taskWaits
 	hasSlot atomic.Bool
 	// idStored is closed when the history has the step's effect id. It is nil if the history had the id at once.
 	idStored <-chan struct{}
 	// These fields track a step function that may never return; see task_abandon.go. The first flag is set just before
-	// the function is called, and task.began is valid from then on. The channel is closed when task.run returns.
+	// the function is called, and task.began is valid from then on. The channel is closed when task.execute returns.
 	called, abandoned atomic.Bool
 	returned          chan struct{}
 
@@ -78,92 +67,18 @@ type task struct {
 	pace    time.Duration   // the current delay before heartbeat details are recorded
 }
 
-// result is the outcome of a step's attempt, or a report of its progress.
-type result struct {
-	seq          uint64
-	attempt      int
-	began, ended time.Time
-	out          json.RawMessage
-	err          *Error
-	effects      managers.Effects
-	heartbeat    json.RawMessage  // the latest heartbeat details
-	goesOn       bool             // the attempt has not ended, or its end does not count
-	postponed    bool             // an at-most-once step has not begun, and is left to the next host
-	pauses       bool             // err pauses the run: the result was refused, or too large and uncaught
-	lasting      bool             // the cluster has refused the effects, and a retry cannot help
-	suspect      string           // set if the step may have crashed a worker; see StepRecord.Suspect
-	foreign      *foreign.Attempt // the SDK's attempt that has ended, or nil
-
-	// These fields belong to task_conflict.go.
-	firstBegan time.Time // as in task
-	conflicted bool      // another writer has changed a decider's stream before the commit
-	repeated   bool      // a repeat of the attempt has replaced this result
-}
-
-// resultOf returns a result for the step's current attempt, without running the step.
-func (r *live) resultOf(o *op, err *Error) *result {
-	now := r.h.clock.Now()
-	return &result{seq: o.seq, attempt: o.attempt, began: now, ended: now, err: err}
-}
-
-// unrecordedRetry describes a retry whose preceding failure is not recorded, because the history is nearly full, or
-// because the failure was a decider's conflict.
-type unrecordedRetry struct {
-	after      time.Duration
-	heartbeat  json.RawMessage // the previous attempt's heartbeat details, or nil
-	firstBegan time.Time       // as in task
-}
-
-// begin starts a task for the step's current attempt. The second argument is nil unless the previous failure was
-// left out of the history.
-func (r *live) begin(o *op, again *unrecordedRetry) {
-	t := r.newTask(o)
-	if r.foreign != nil {
-		t.foreign = &foreign.Attempt{Seq: o.seq, Number: o.attempt}
-	}
-	if again != nil {
-		t.after, t.firstBegan = again.after, again.firstBegan
-		if again.heartbeat != nil {
-			t.before = again.heartbeat
-		}
-	}
-	r.start(t)
-}
-
-func (r *live) newTask(o *op) *task {
-	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, ids: o.m.effectIDs(o), asked: o.asked, before: o.heartbeat, trace: r.traceNow()}
-	t.output.origin = r.outputOrigin(o.seq)
-	t.returned = make(chan struct{})
-	t.memo, t.around = o.m.begun.Memo, o.m.def.options.Around
-	t.ctx, t.cancel = context.WithCancelCause(r.h.base)
-	t.takeSuspicion(o)
-	return t
-}
-
-func (r *live) start(t *task) {
-	r.tasks[t.seq] = t
-	r.h.markActive(r)
-	r.holdUntilStored(t)
-	t.joinStarts()
-	if t.step.remote != nil {
-		t.goHoldingInput()
-		return
-	}
-	r.h.tasks.Go(t.run)
-}
-
-// run is the goroutine of a task.
-func (t *task) run() {
+// execute is the goroutine of a task.
+func (t *task) execute() {
 	goroutines.GrowStack()
 	defer close(t.returned)
 	defer t.cancel(nil)
 	if t.foreign != nil && t.foreign.Sent != nil {
 		defer t.foreign.Sent()
 	}
-	if gate := t.r.h.gate; gate != nil {
+	if gate := t.worker.Gate; gate != nil {
 		defer t.passGate(gate)()
 	}
-	if t.after > 0 && timing.Sleep(t.ctx, t.after) != nil {
+	if t.After > 0 && timing.Sleep(t.ctx, t.After) != nil {
 		t.endsUnbegun()
 		return
 	}
@@ -175,10 +90,9 @@ func (t *task) run() {
 	if !t.awaitRecords() {
 		return
 	}
-	stats := &t.r.h.stats
-	stats.steps.Add(1)
-	defer stats.steps.Add(-1)
-	t.began = t.r.h.clock.Now().Add(-t.age)
+	t.worker.Slots.running.Add(1)
+	defer t.worker.Slots.running.Add(-1)
+	t.began = t.worker.Clock.Now().Add(-t.age)
 	t.called.Store(true)
 	ctx, release := t.limited()
 	defer release()
@@ -216,11 +130,11 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 		}
 		if p != nil {
 			stack := string(debug.Stack())
-			t.r.h.cfg.Logger.Error("step panicked", "run", t.r.run.ID, "step", t.step.name, "panic", fmt.Sprint(p), "stack", stack)
+			t.worker.Log.Logger.Error("step panicked", "run", t.run.ID, "step", t.Call.name, "panic", fmt.Sprint(p), "stack", stack)
 			out, err = nil, NewError(ErrorPanic, fmt.Sprint(p), stackDetails{Text: fmt.Sprint(p), Stack: stack})
 		}
 		if !returned {
-			// Report here, because after runtime.Goexit control never returns to task.run.
+			// Report here, because after runtime.Goexit control never returns to task.execute.
 			t.report(out, err)
 		}
 	}()
@@ -236,10 +150,10 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 func (t *task) report(out json.RawMessage, err error) (first bool) {
 	t.once.Do(func() {
 		first = true
-		res := &result{seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.Now(), heartbeat: t.lastDetails(), foreign: t.foreign}
+		res := &result{seq: t.Seq, attempt: t.Attempt, began: t.began, ended: t.worker.Clock.Now(), heartbeat: t.lastDetails(), foreign: t.foreign}
 		if err == nil {
 			res.out, res.effects = out, t.effects
-			res.firstBegan = t.firstBegan
+			res.firstBegan = t.FirstBegan
 		} else {
 			if refused, ok := errors.AsType[run.RefusedResult](err); ok {
 				err, res.pauses = refused.Err, true
@@ -247,12 +161,12 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 			res.err = t.failure(err)
 		}
 		if res.err != nil && res.err.Type != ErrorCanceled {
-			t.r.h.cfg.Logger.Log(t.r.h.base, t.levelOf(res.err), "step failed",
-				"run", t.r.run.ID, "workflow", t.r.run.Type, "step", t.step.name, "attempt", t.attempt, "error", res.err)
+			t.worker.Log.Logger.Log(t.worker.Base, t.levelOf(res.err), "step failed",
+				"run", t.run.ID, "workflow", t.run.Type, "step", t.Call.name, "attempt", t.Attempt, "error", res.err)
 		}
-		t.r.post(func() {
+		t.set.post(func() {
 			if err != nil && res.err == nil {
-				if t.suspect && t.state.Load() == taskBegun {
+				if t.Suspect && t.state.Load() == taskBegun {
 					t.addSuspectResult(suspectWaits)
 				}
 				t.recordHeartbeat()
@@ -260,8 +174,8 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 				return
 			}
 			t.leave()
-			t.r.h.markActive(t.r)
-			t.r.results = append(t.r.results, res)
+			t.set.owner.MarkActive()
+			t.set.owner.Driver().AddResult(res)
 		})
 		t.endTurn() // after a timeout, the function may never return
 	})
@@ -270,7 +184,24 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 
 // leave removes this attempt from the run's list of active attempts.
 func (t *task) leave() {
-	if t.r.tasks[t.seq] == t {
-		delete(t.r.tasks, t.seq)
+	if t.set.bySeq[t.Seq] == t {
+		delete(t.set.bySeq, t.Seq)
 	}
+}
+
+// errShutdown is the cause with which the contexts of steps are canceled when the worker stops.
+var errShutdown = errors.New("the worker shuts down")
+
+// callWithMiddleware calls the step's function inside Options.Around.
+func (t *task) callWithMiddleware(ctx context.Context) (json.RawMessage, error) {
+	if t.foreign != nil {
+		return attemptForeign(ctx, t.Call.input)
+	}
+	if len(t.Around) == 0 {
+		return t.Call.call(ctx, t.Call.input)
+	}
+	work := managers.Work{Name: t.Call.name, Run: t.run.ID, Memo: t.Memo}
+	return middleware.Call(ctx, t.Around, work, func(ctx context.Context) (json.RawMessage, error) {
+		return t.Call.call(ctx, t.Call.input)
+	})
 }

@@ -31,38 +31,6 @@ type abandoned struct {
 	slots chan struct{}
 }
 
-// WithHardTimeout is like WithTimeout, and also ends the wait for a step that ignores its context. If the
-// function has not returned a second after the timeout, the step fails with ErrorCanceled. Its result and
-// effects are then discarded, although it may still change other systems.
-//
-// In a run that began below feature level 5, WithHardTimeout is the same as WithTimeout.
-func WithHardTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
-	limited, cancel := WithTimeout(ctx, d)
-	if timer := limited.s.deadline; timer != nil {
-		cancelScope := timer.then
-		timer.then = func() {
-			cancelScope()
-			if timer.err == nil {
-				limited.s.timeOutSteps()
-			}
-		}
-	}
-	return limited, cancel
-}
-
-// timeOutSteps marks all unfinished steps of a canceled Context as timed out, so that the run waits only
-// briefly for them. This includes steps that were canceled earlier.
-func (s *scope) timeOutSteps() {
-	for _, o := range s.m.openSteps() {
-		for outer := o.scope; outer != nil && !o.timedOut; outer = outer.parent {
-			if outer == s {
-				o.timedOut = true
-				s.m.todo = append(s.m.todo, o)
-			}
-		}
-	}
-}
-
 // drop cancels a step's attempt whose result the run no longer needs.
 func (t *task) drop() {
 	t.cancel(errGone)
@@ -95,28 +63,27 @@ func (t *task) outlasts(d time.Duration) bool {
 }
 
 func (t *task) giveSlotAway() {
-	h := t.r.h
-	h.cfg.reporter().Warn(warnings.StepDoesNotStop, "a step does not stop; give its calls timeouts of their own", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
-	h.abandoned.withSlot.Add(1)
-	h.tellLoad()
+	t.worker.Log.Warn(warnings.StepDoesNotStop, "a step does not stop; give its calls timeouts of their own", "run", t.run.ID, "step", t.Call.name, "attempt", t.Attempt)
+	t.worker.Slots.abandoned.withSlot.Add(1)
+	t.worker.Session.TellLoad()
 	select {
-	case h.abandoned.withoutSlot <- struct{}{}:
-		defer func() { <-h.abandoned.withoutSlot }()
-		<-h.slots
-	case h.abandoned.slots <- struct{}{}:
+	case t.worker.Slots.abandoned.withoutSlot <- struct{}{}:
+		defer func() { <-t.worker.Slots.abandoned.withoutSlot }()
+		<-t.worker.Slots.tokens
+	case t.worker.Slots.abandoned.slots <- struct{}{}:
 	case <-t.returned:
-		<-h.slots
+		<-t.worker.Slots.tokens
 	}
-	h.abandoned.withSlot.Add(-1)
-	h.tellLoad()
+	t.worker.Slots.abandoned.withSlot.Add(-1)
+	t.worker.Session.TellLoad()
 	<-t.returned
 }
 
 // interrupt asks the attempt of a canceled step to end. After a timeout, the run waits only stopTime for
 // the attempt to end.
-func (t *task) interrupt(o *op) {
+func (t *task) interrupt(timedOut bool) {
 	t.cancel(errStepCanceled)
-	if !o.timedOut || t.r.run.Rules < replayrules.Timeouts {
+	if !timedOut || t.run.Rules < replayrules.Timeouts {
 		return
 	}
 	go func() {
@@ -129,10 +96,10 @@ func (t *task) interrupt(o *op) {
 
 // succeededLate warns that a step has succeeded after the run stopped waiting for its result.
 func (t *task) succeededLate() {
-	t.r.h.cfg.reporter().Warn(warnings.StepSucceededLate, "a step has succeeded after its timeout; its result and effects are discarded", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
+	t.worker.Log.Warn(warnings.StepSucceededLate, "a step has succeeded after its timeout; its result and effects are discarded", "run", t.run.ID, "step", t.Call.name, "attempt", t.Attempt)
 	// Tell the SDK about the late success only if the step was canceled, because then no retry follows. After the
 	// step's own timeout, a retry follows with the same effect id.
 	if t.foreign != nil && errors.Is(context.Cause(t.ctx), errStepCanceled) {
-		t.r.foreign.SucceededLate(t.foreign)
+		t.set.foreign.SucceededLate(t.foreign)
 	}
 }

@@ -26,7 +26,7 @@ func isDecidersConflict(appends []managers.Append, err *event.Error) bool {
 
 // repeatAfterConflict runs a step's attempt again if its result has met a decider's conflict. It returns false if the
 // result is to be recorded.
-func (r *live) repeatAfterConflict(o *op, res *result) bool {
+func (d *driver) repeatAfterConflict(o *op, res *result) bool {
 	if res.repeated { // a refused commit has brought the result back
 		return true
 	}
@@ -39,13 +39,13 @@ func (r *live) repeatAfterConflict(o *op, res *result) bool {
 	if options.ScheduleToClose > 0 {
 		limit = min(limit, o.asked.Add(options.ScheduleToClose).Sub(since))
 	}
-	pause := timing.AfterConflict(r.h.clock.Now().Sub(since), limit)
+	pause := timing.AfterConflict(d.clock.Now().Sub(since), limit)
 	if pause == 0 {
 		return false
 	}
 	res.repeated = true
-	if !r.draining { // otherwise the next worker runs the step
-		r.begin(o, &unrecordedRetry{after: pause, heartbeat: res.heartbeat, firstBegan: since})
+	if !d.draining { // otherwise the next worker runs the step
+		d.repeat(o, res, pause, since)
 	}
 	return true
 }

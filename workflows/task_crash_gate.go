@@ -78,48 +78,37 @@ func (g *suspectGate) begin(t *task) (tried, own <-chan struct{}) {
 	defer g.mu.Unlock()
 	switch {
 	case g.tried == nil:
-	case t.losses > 0:
+	case t.Losses > 0:
 		g.recorded = g.tried.recordSuspect(suspectShared)
 		g.tried = nil
 	case g.state == suspectAlone:
 		g.state = suspectOnly
 		g.recorded = g.tried.recordSuspect(g.state)
 	}
-	if !t.suspect {
+	if !t.Suspect {
 		return g.recorded, nil
 	}
 	if len(g.inside) > 1 {
 		return g.recorded, t.recordSuspect(suspectShared)
 	}
 	g.tried, g.state = t, suspectAlone
-	if len(t.r.h.slots) > 1 {
+	if len(t.worker.Slots.tokens) > 1 {
 		g.state = suspectOnly
 	}
 	return g.recorded, t.recordSuspect(g.state)
 }
 
-// takeSuspicion copies the step's record of lost workers to a new attempt.
-func (t *task) takeSuspicion(o *op) {
-	if !t.r.triesSuspects() {
-		return
-	}
-	t.losses, t.suspect, t.blamed = o.suspicion.losses, o.isSuspect(), o.suspicion.blames > 0
-	if t.suspect && o.mayHaveBegun() { // the attempt may have begun on a worker that then released the run
-		t.recordSuspect(suspectWaits)
-	}
-}
-
 // turnWait returns how long the attempt may wait for its turn. Steps that may have crashed a worker take turns.
 func (t *task) turnWait() time.Duration {
-	if t.losses < suspectLosses || t.attached {
+	if t.Losses < suspectLosses || t.attached {
 		return 0
 	}
-	wait := firstTurnWait << (2 * min(t.losses-suspectLosses, 6))
-	if !t.blamed {
+	wait := firstTurnWait << (2 * min(t.Losses-suspectLosses, 6))
+	if !t.Blamed {
 		wait = min(wait, longestTurnWait)
 	}
-	if total := t.step.options.ScheduleToClose; total > 0 {
-		wait = min(wait, t.asked.Add(total).Sub(t.r.h.clock.Now())/2)
+	if total := t.Call.options.ScheduleToClose; total > 0 {
+		wait = min(wait, t.Asked.Add(total).Sub(t.worker.Clock.Now())/2)
 	}
 	return wait
 }
@@ -127,18 +116,18 @@ func (t *task) turnWait() time.Duration {
 // awaitTurn makes a step that may have crashed a worker wait for its turn to run (see suspectGate). It
 // reports false if the attempt is canceled first.
 func (t *task) awaitTurn() bool {
-	if t.losses == 0 {
+	if t.Losses == 0 {
 		return true
 	}
 	limited, cancel := context.WithTimeout(t.ctx, t.turnWait())
 	defer cancel()
-	if t.losses > suspectLosses {
-		t.r.h.cfg.Logger.Warn("step keeps losing workers, and waits for its turn",
-			"run", t.r.run.ID, "step", t.step.name, "losses", t.losses, "limit", t.turnWait())
+	if t.Losses > suspectLosses {
+		t.worker.Log.Logger.Warn("step keeps losing workers, and waits for its turn",
+			"run", t.run.ID, "step", t.Call.name, "losses", t.Losses, "limit", t.turnWait())
 		_ = timing.Sleep(limited, headStart) // the loop below checks both contexts
 	}
 	for !t.endsUnbegun() {
-		again := t.r.h.suspects.enter(t, limited.Err() != nil)
+		again := t.worker.Slots.suspects.enter(t, limited.Err() != nil)
 		if again == nil {
 			return true
 		}
@@ -153,7 +142,7 @@ func (t *task) awaitTurn() bool {
 // awaitRecords waits until the history says which steps run together, so that a crash of the worker cannot
 // be blamed on the wrong step. It reports whether the attempt can go on.
 func (t *task) awaitRecords() bool {
-	tried, own := t.r.h.suspects.begin(t)
+	tried, own := t.worker.Slots.suspects.begin(t)
 	if tried != nil && !t.attached {
 		select {
 		case <-tried:
@@ -175,7 +164,7 @@ func (t *task) endsUnbegun() bool {
 	if t.ctx.Err() == nil || t.attached {
 		return false
 	}
-	t.began = t.r.h.clock.Now()
+	t.began = t.worker.Clock.Now()
 	t.report(nil, context.Cause(t.ctx))
 	return true
 }
@@ -183,8 +172,8 @@ func (t *task) endsUnbegun() bool {
 // Steps that may have crashed a worker run one at a time. endTurn admits the next such step once this
 // attempt's result is committed, so that a crash cannot lose the result.
 func (t *task) endTurn() {
-	if t.losses > 0 {
-		t.r.afterCommit(func() { t.r.h.suspects.leave(t) })
+	if t.Losses > 0 {
+		t.set.afterCommit(func() { t.worker.Slots.suspects.leave(t) })
 	}
 }
 
@@ -192,26 +181,12 @@ func (t *task) endTurn() {
 // worker. The returned channel is closed when the record is committed or the run has left the worker.
 func (t *task) recordSuspect(state string) <-chan struct{} {
 	done := make(chan struct{})
-	t.r.post(func() { t.addSuspectResult(state) })
-	t.r.afterCommit(func() { close(done) })
+	t.set.post(func() { t.addSuspectResult(state) })
+	t.set.afterCommit(func() { close(done) })
 	return done
 }
 
 func (t *task) addSuspectResult(state string) {
-	now := t.r.h.clock.Now()
-	t.r.results = append(t.r.results, &result{seq: t.seq, attempt: t.attempt, began: now, ended: now, goesOn: true, suspect: state})
-}
-
-// afterCommit calls f when all step results that are queued so far are committed, or when the run has left the worker.
-func (r *live) afterCommit(f func()) {
-	if !r.postOr(func() { r.onCommit = append(r.onCommit, f) }, f) {
-		f()
-	}
-}
-
-func (r *live) tellCommitted() {
-	for _, f := range r.onCommit {
-		f()
-	}
-	r.onCommit = nil
+	now := t.worker.Clock.Now()
+	t.set.owner.Driver().AddResult(&result{seq: t.Seq, attempt: t.Attempt, began: now, ended: now, goesOn: true, suspect: state})
 }

@@ -125,26 +125,26 @@ func workerLost(step string) *Error {
 
 // triesSuspects reports whether the worker looks for the step that has caused a crash. If not, each lost worker
 // costs every running step an attempt.
-func (r *live) triesSuspects() bool {
-	return r.run.Rules >= replayrules.AllInputs && r.m.events < maxAskedEvents
+func (d *driver) triesSuspects() bool {
+	return d.run.Rules >= replayrules.AllInputs && d.m.events < maxAskedEvents
 }
 
 // nextIsLoss reports whether the next input says that the run's previous worker is gone.
-func (r *live) nextIsLoss() bool {
-	if !r.nextIsEntry() {
+func (d *driver) nextIsLoss() bool {
+	if !d.nextIsEntry() {
 		return false
 	}
-	if len(r.front) > 0 {
-		return r.front[0].entry.Kind == KindWorkerLost
+	if len(d.front) > 0 {
+		return d.front[0].entry.Kind == KindWorkerLost
 	}
-	return r.entries[0].Kind == KindWorkerLost
+	return d.entries[0].Kind == KindWorkerLost
 }
 
 // lossIsStale reports whether this worker has recorded the start of an at-most-once step itself. No lost worker can
 // have run that step, so the history must not show a loss after the start.
-func (r *live) lossIsStale() bool {
-	return slices.ContainsFunc(r.m.openSteps(), func(o *op) bool {
-		return o.state == opAsked && o.step.once() && !o.lost && r.tasks[o.seq] == nil
+func (d *driver) lossIsStale() bool {
+	return slices.ContainsFunc(d.m.openSteps(), func(o *op) bool {
+		return o.state == opAsked && o.step.once() && !o.lost && !d.attempts.Has(o.seq)
 	})
 }
 
@@ -153,19 +153,19 @@ func (r *live) lossIsStale() bool {
 //
 // If the cluster refuses the commit, the caller may drop the decision, because it can be derived again from the
 // run's state.
-func (r *live) nextJudgement() *result {
-	if !r.nextIsLoss() || !r.triesSuspects() || r.lossIsStale() {
+func (d *driver) nextJudgement() *result {
+	if !d.nextIsLoss() || !d.triesSuspects() || d.lossIsStale() {
 		return nil
 	}
-	for _, o := range r.m.openSteps() {
+	for _, o := range d.m.openSteps() {
 		switch state := o.suspicion.state; {
 		case o.state != opAsked, o.canceled, o.step.once(), state == suspectSpared:
 		case state == suspectAlone, state == suspectOnly:
-			res := r.resultOf(o, workerLost(o.name))
+			res := d.resultOf(o, workerLost(o.name))
 			res.suspect = suspectBlamed
 			return res
 		case o.isLastAttempt(), !o.mayHaveBegun():
-			res := r.resultOf(o, nil)
+			res := d.resultOf(o, nil)
 			res.goesOn, res.suspect = true, suspectSpared
 			return res
 		}

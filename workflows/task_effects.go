@@ -8,26 +8,11 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/effecterr"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
 )
-
-func (r *result) hasEffects() bool { return hasEffects(&r.effects) }
-
-func hasEffects(e *managers.Effects) bool { return e.Len() > 0 }
-
-// refuse turns the result into a failure, because its effects cannot be committed.
-func (r *result) refuse(err *event.Error) {
-	details := refusalDetails{err.Code, err.Message}
-	r.lasting = isPermanentRefusal(err) || effecterr.IsFinal(err) || hasNoRunToStop(r.effects.Runs, err)
-	r.conflicted = isDecidersConflict(r.effects.Appends, err)
-	r.out, r.effects = nil, managers.Effects{}
-	r.err = NewError(ErrorRefused, fmt.Sprintf("the effects of the step cannot be committed: %v", err), details)
-	r.err.Final = r.lasting || err.Code == event.CodeTooLarge // each retry would repeat the work in vain
-}
 
 // complete prepares a successful step's commit. It stores the step's output, fills in defaults such as
 // event ids in the effects, and checks the effects.
@@ -44,12 +29,12 @@ func (t *task) complete() error {
 	}
 	for _, check := range e.Checks {
 		// Refuse a check of the run's own history: its failure would look like another worker's commit.
-		if check.Stream == HistoryStream(t.r.run.ID) {
+		if check.Stream == HistoryStream(t.run.ID) {
 			return run.Invalid("effects: a step cannot check the history of its own run")
 		}
 	}
 	for i := range e.Cancels {
-		e.Cancels[i].Source = cmp.Or(e.Cancels[i].Source, run.SourceOf(t.r.run.Type))
+		e.Cancels[i].Source = cmp.Or(e.Cancels[i].Source, run.SourceOf(t.run.Type))
 	}
 	guardsDuplicates := changesBesideAppends(e)
 	for i := range e.Appends {
@@ -58,19 +43,19 @@ func (t *task) complete() error {
 		_, isDecided := made.Extensions[event.AttrDecided]
 		e.Appends[i].FailIfDuplicate = guardsDuplicates && made.ID != "" && !isDecided
 		if made.ID == "" {
-			made.ID = t.ids.event(strconv.Itoa(i))
-		} else if t.r.run.Rules >= replayrules.Defaults07 {
+			made.ID = t.IDs.event(strconv.Itoa(i))
+		} else if t.run.Rules >= replayrules.Defaults07 {
 			e.Appends[i].IDPerTime = true
 		}
 		if made.Source == "" {
-			made.Source = run.SourceOf(t.r.run.Type)
+			made.Source = run.SourceOf(t.run.Type)
 		}
-		if _, own := made.Extensions[event.AttrCorrelation]; !own && t.r.run.Correlation != "" {
+		if _, own := made.Extensions[event.AttrCorrelation]; !own && t.run.Correlation != "" {
 			made.Extensions = maps.Clone(made.Extensions)
 			if made.Extensions == nil {
 				made.Extensions = make(map[string]event.Value, 1)
 			}
-			made.Extensions[event.AttrCorrelation] = event.String(t.r.run.Correlation)
+			made.Extensions[event.AttrCorrelation] = event.String(t.run.Correlation)
 		}
 		t.trace.Fill(made)
 		if err := made.Validate(); err != nil {
@@ -107,11 +92,11 @@ func (t *task) completeStart(c *managers.RunChange, index int) {
 		if c.PassSignal { // two such starts with one id can make two runs, which need different causes
 			chosenID = ""
 		}
-		c.Cause = ids.StartCause(t.ids.hash, chosenID, index)
+		c.Cause = ids.StartCause(t.IDs.hash, chosenID, index)
 	}
 	if c.Signal != "" {
 		c.SameWorkflow = true
 	}
-	c.ID = cmp.Or(c.ID, t.ids.run(index))
-	c.Correlation = cmp.Or(c.Correlation, t.r.run.Correlation)
+	c.ID = cmp.Or(c.ID, t.IDs.run(index))
+	c.Correlation = cmp.Or(c.Correlation, t.run.Correlation)
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/run"
@@ -24,7 +23,7 @@ func (t *task) failure(err error) *Error {
 	case errors.As(err, &which):
 		return t.timedOut(string(which))
 	case errors.Is(cause, errStepCanceled) && (errors.Is(err, errStepCanceled) || errors.Is(err, context.Canceled)):
-		if !t.called.Load() && !t.attached && t.after == 0 {
+		if !t.called.Load() && !t.attached && t.After == 0 {
 			return run.Cancellation(notUnderWay)
 		}
 		return run.Cancellation("the step was canceled")
@@ -35,7 +34,7 @@ func (t *task) failure(err error) *Error {
 	if v, ok := errors.AsType[verdict](err); ok {
 		e = withVerdict(e, v)
 	}
-	listed := t.step.options.Retry.NonRetryable
+	listed := t.Call.options.Retry.NonRetryable
 	if !slices.Contains(listed, e.Type) && hasListedType(err, listed) {
 		return run.ToError(Final(e))
 	}
@@ -63,7 +62,7 @@ func withVerdict(e *Error, v verdict) *Error {
 // levelOf returns the log level of a failed attempt. An error that the step has declared as final, such as a declined
 // card, is an outcome for the workflow's code, and no warning.
 func (t *task) levelOf(e *Error) slog.Level {
-	final := e.Final || slices.Contains(t.step.options.Retry.NonRetryable, e.Type)
+	final := e.Final || slices.Contains(t.Call.options.Retry.NonRetryable, e.Type)
 	if final && !strings.HasPrefix(e.Type, "edri.") {
 		return slog.LevelInfo
 	}
@@ -94,54 +93,13 @@ func (t *task) timedOut(which string) *Error {
 	return NewError(ErrorTimeout, which, details)
 }
 
-// If a step's values or effects are refused permanently, the step is not retried, because each retry would repeat its
-// work in vain. The run is paused if the retry policy would never return that error to the workflow's code.
-
-// temporaryRefusals lists the message prefixes of errors with the code "invalid" that depend on the cluster's state.
-// Such an error may go away later in a deploy. With released nodes, only the message identifies these errors.
-var temporaryRefusals = []string{
-	"event type ",                    // the event does not match a registered schema, which may change
-	"attributes: workflow ",          // the workflow does not declare the search attribute yet
-	"attribute ",                     // the search attribute is declared with another type
-	"the commit needs feature level", // a rolling upgrade has not finished yet
-	"unknown operation ",             // the leader still runs an older release
-}
-
-// isPermanentRefusal reports whether the cluster has refused effects for a permanent reason, such as an invalid name.
-func isPermanentRefusal(err *event.Error) bool {
-	begins := func(words string) bool { return strings.HasPrefix(err.Message, words) }
-	return err.Code == event.CodeInvalid && !slices.ContainsFunc(temporaryRefusals, begins)
-}
-
-// hasNoRunToStop reports whether the cluster has refused to cancel or terminate one of the runs, because that run is
-// missing or has ended. Only the message names the run.
-func hasNoRunToStop(runs []managers.RunChange, err *event.Error) bool {
-	return slices.ContainsFunc(runs, func(c managers.RunChange) bool {
-		missing := err.Code == event.CodeNotFound && err.Message == "there is no run "+c.ID
-		ended := err.Code == event.CodeRunEnded && strings.HasPrefix(err.Message, "run "+c.ID+"/")
-		return (c.Cancel || c.Terminate) && (missing || ended)
-	})
-}
-
-// failsAfter returns the number of attempts after which the workflow's code gets an error of this type. It
-// returns 0 if the code never gets the error.
-func (r *Retry) failsAfter(errorType string) int {
-	switch {
-	case slices.Contains(r.NonRetryable, errorType):
-		return 1
-	case r.Exhausted == Pause:
-		return 0
-	}
-	return r.Attempts
-}
-
 // stopAtRefusal prevents further retries of a step if err says that a value cannot be encoded or sent. If
 // the retry policy would never return the error to the workflow's code, the result pauses the run instead.
 func (t *task) stopAtRefusal(err error) error {
 	if _, ok := errors.AsType[lossless.Refused](err); !ok {
 		return err
 	}
-	if t.step.options.Retry.failsAfter(run.AsError(err).Type) == 0 {
+	if failsAfter(&t.Call.options.Retry, run.AsError(err).Type) == 0 {
 		return run.RefusedResult{Err: Final(err)}
 	}
 	return Final(err)
@@ -156,14 +114,14 @@ func (t *task) checkNesting(result json.RawMessage) error {
 		return nil
 	}
 	return run.RefusedResult{Err: run.Invalid("result of step %s: arrays and objects nest %d levels deep, and the limit is %d; return a flatter value, or a string",
-		t.step.name, jsonvalue.Nesting(result), maxResultNesting)}
+		t.Call.name, jsonvalue.Nesting(result), maxResultNesting)}
 }
 
 // warnIfShutDown is called when a step returns a result. If a shutdown has interrupted the step, the result may cover
 // only a part of the work. It still counts, because another attempt would repeat the work of a step that has finished.
 func (t *task) warnIfShutDown() {
 	if errors.Is(context.Cause(t.ctx), errShutdown) {
-		t.r.h.cfg.reporter().Warn(warnings.StepResultAfterShutdown, "a step has returned a result after the worker's shutdown interrupted it, so it counts as complete; "+
-			"a step that stops early must fail with the cancellation error", "run", t.r.run.ID, "step", t.step.name)
+		t.worker.Log.Warn(warnings.StepResultAfterShutdown, "a step has returned a result after the worker's shutdown interrupted it, so it counts as complete; "+
+			"a step that stops early must fail with the cancellation error", "run", t.run.ID, "step", t.Call.name)
 	}
 }

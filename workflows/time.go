@@ -1,7 +1,6 @@
 package workflows
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -9,30 +8,10 @@ import (
 	"github.com/edri-io/edri/internal/format/run"
 )
 
-// Now returns the run's time, which is the cluster's time when the workflow's code was last called. It does
-// not change until the code waits, never goes backward, and is the same on each replay.
+// Now implements workflows.Now.
 func Now(ctx Context) time.Time {
 	ctx.s.m.enter()
 	return ctx.s.m.time()
-}
-
-// Sleep waits for d. The timer survives crashes and needs no worker. Sleep returns an error if ctx
-// is canceled, or if d is more than 100 years (ErrorInvalid).
-func Sleep(ctx Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	f := After(ctx, d)
-	_, err := f.get(ctx.s, f.o.m.co.current)
-	return err
-}
-
-// After returns a future that is ready when d has passed. The timer survives crashes. If d is more
-// than 100 years, the future is ready at once, with an error of type ErrorInvalid.
-func After(ctx Context, d time.Duration) *Future[struct{}] {
-	m := ctx.s.m
-	m.enterChanging()
-	return &Future[struct{}]{m.setTimer(ctx.s, d)}
 }
 
 func (m *machine) setTimer(s *scope, d time.Duration) *op {
@@ -56,17 +35,10 @@ func (m *machine) cancelTimer(o *op) {
 	}
 }
 
-// Random returns the run's random numbers, the same on each replay.
+// Random implements workflows.Random.
 func Random(ctx Context) *rand.Rand {
 	ctx.s.m.enterChanging() // drawing a number changes the run's state
 	return ctx.s.m.seed()
-}
-
-// NewID returns a random id of 32 hexadecimal digits, the same on each replay. Do not use it as an idempotency
-// key: after a restore, other work may get the same id. Use EffectID.
-func NewID(ctx Context) string {
-	r := Random(ctx)
-	return fmt.Sprintf("%016x%016x", r.Uint64(), r.Uint64())
 }
 
 // RunInfo describes the current run.
@@ -87,7 +59,7 @@ type RunInfo struct {
 	Events int
 }
 
-// Info describes the current run.
+// Info implements workflows.Info.
 func Info(ctx Context) RunInfo {
 	m := ctx.s.m
 	m.enter()
@@ -95,4 +67,11 @@ func Info(ctx Context) RunInfo {
 		ID: m.run.ID, Type: m.begun.Type, Version: m.run.Version, Parent: m.begun.Parent, Memo: m.begun.Memo,
 		ScheduledFor: m.begun.ScheduledFor, Position: m.position, Events: m.events,
 	}
+}
+
+// startTimer implements workflows.After.
+func startTimer(ctx Context, d time.Duration) *op {
+	m := ctx.s.m
+	m.enterChanging()
+	return m.setTimer(ctx.s, d)
 }

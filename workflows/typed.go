@@ -103,3 +103,8 @@ func ask[Out, In any](ctx context.Context, c Client, what string, in In, send fu
 	}
 	return decodeOutside[Out]("answer to "+what, answer)
 }
+
+// SendTo sends the signal from a workflow's code to the latest run with the ID, as SignalRun does.
+func (s SignalOf[In]) SendTo(ctx Context, run string, in In) error {
+	return SignalRun(ctx, run, s.name, in)
+}

@@ -81,9 +81,9 @@ func (m *machine) noteInterruption(o *op) {
 }
 
 // mayTakeEffect reports whether an open operation is a step or request that may change, or have changed, other systems.
-func (r *live) mayTakeEffect(o *op) bool {
+func (d *driver) mayTakeEffect(o *op) bool {
 	if o.inDoubt || o.state != opAsked {
 		return o.inDoubt
 	}
-	return o.kind == opRequest || o.kind == opStep && (o.inherited || r.hasBegun(o))
+	return o.kind == opRequest || o.kind == opStep && (o.inherited || d.hasBegun(o))
 }

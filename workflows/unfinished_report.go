@@ -167,9 +167,9 @@ func (u *unfinishedWork) boundedName(name string) string {
 }
 
 // reportUnfinished adds to the run's next commit a list of the work that the run leaves undone if it ends now.
-func (r *live) reportUnfinished(a *run.Advance) {
+func (d *driver) reportUnfinished(a *run.Advance) {
 	var end *run.End
-	if r.m.halted() {
+	if d.m.halted() {
 		end = endOf(a)
 	}
 	succeeds := end != nil && (end.Status == Completed || end.Status == Continued)
@@ -178,48 +178,48 @@ func (r *live) reportUnfinished(a *run.Advance) {
 		omitted = []string{unfinished.CompensationOwed}
 	}
 	var report unfinishedWork
-	byCode := end != nil && r.m.halt == nil // reportOpenCalls then judges each open call
-	for w, n := range r.m.unfinished.counts {
+	byCode := end != nil && d.m.halt == nil // reportOpenCalls then judges each open call
+	for w, n := range d.m.unfinished.counts {
 		if !slices.Contains(omitted, w.kind) && !(byCode && w.kind == unfinished.CallOpen) {
 			report.add(w.kind, w.name, n)
 		}
 	}
 	if byCode {
-		r.reportOpenCalls(&report, succeeds)
-		if n := len(r.m.droppedCalls()); n > 0 {
+		d.reportOpenCalls(&report, succeeds)
+		if n := len(d.m.droppedCalls()); n > 0 {
 			report.add(unfinished.CallDropped, "", n)
 		}
 	}
 	if succeeds {
-		r.m.unfinished.reportLostSignals(&report)
+		d.m.unfinished.reportLostSignals(&report)
 	} else {
-		for name, n := range r.m.unfinished.interrupted {
+		for name, n := range d.m.unfinished.interrupted {
 			report.add(unfinished.CallInterrupted, name, n)
 		}
 	}
-	if end == nil && r.m.hasCompensated() {
+	if end == nil && d.m.hasCompensated() {
 		report.add(unfinished.Compensating, "", 1)
 	}
 	if end != nil && end.Status == Failed {
-		a.ExpectedError = r.m.expects(end.Err) && !r.m.hasOtherFailure()
+		a.ExpectedError = d.m.expects(end.Err) && !d.m.hasOtherFailure()
 	}
 	a.Unfinished = report.items()
 }
 
-func (r *live) reportOpenCalls(report *unfinishedWork, succeeds bool) {
-	for _, o := range r.m.ops {
+func (d *driver) reportOpenCalls(report *unfinishedWork, succeeds bool) {
+	for _, o := range d.m.ops {
 		switch {
 		case o.overdue:
 		case o.kind == opChild && succeeds && o.isForgottenChild():
 			report.add(unfinished.ChildNotAwaited, o.name, 1)
-		case (r.m.cancelled || !succeeds) && r.m.reportsInterruptions() && r.mayTakeEffect(o):
+		case (d.m.cancelled || !succeeds) && d.m.reportsInterruptions() && d.mayTakeEffect(o):
 			report.add(unfinished.CallInterrupted, o.name, 1)
 		case o.kind != opStep || o.canceled:
 		case o.state == opBackoff || o.state == opBlocked:
 			if succeeds {
 				report.add(unfinished.StepFailing, o.name, 1)
 			}
-		case !r.hasBegun(o):
+		case !d.hasBegun(o):
 			report.add(unfinished.StepNotBegun, o.name, 1)
 		}
 	}
@@ -232,12 +232,12 @@ func (o *op) isForgottenChild() bool {
 }
 
 // hasBegun reports whether an attempt of an open step is known to have begun.
-func (r *live) hasBegun(o *op) bool {
-	if t := r.tasks[o.seq]; o.attempt > 1 || t != nil && t.state.Load() == taskBegun {
+func (d *driver) hasBegun(o *op) bool {
+	if o.attempt > 1 || d.attempts.HasBegun(o.seq) {
 		return true
 	}
 	isOwn := func(res *result) bool { return res != nil && res.seq == o.seq }
-	return slices.ContainsFunc(r.results, isOwn) || slices.ContainsFunc(r.front, func(p pending) bool { return isOwn(p.result) })
+	return slices.ContainsFunc(d.results, isOwn) || slices.ContainsFunc(d.front, func(p pending) bool { return isOwn(p.result) })
 }
 
 // items returns the counts of unfinished work, sorted by kind and name. It merges the names beyond

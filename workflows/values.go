@@ -1,10 +1,11 @@
 package workflows
 
 import (
-	"cmp"
-	"context"
 	"encoding/json"
+	"errors"
+	"strings"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
@@ -21,44 +22,6 @@ func (m *machine) encodeWhole(what string, v any, reader lossless.Reader) (json.
 		return nil, run.Invalid("%s: %v", what, err)
 	}
 	return data, nil
-}
-
-// checkOutside checks whether encoding v loses data, for callers outside of a run. v must already have been
-// encoded without an error.
-func checkOutside(what string, v any, reader lossless.Reader) error {
-	return refuseOutside(what, lossless.Check(v, reader))
-}
-
-// refuseOutside converts a loss, which may be nil, to the error for a caller outside of a run.
-func refuseOutside(what string, err error) error {
-	if err != nil {
-		return lossless.Refused{Err: outside(run.Invalid("%s: %v", what, err))}
-	}
-	return nil
-}
-
-// encodeResult encodes a step's result. ctx is the context of the attempt.
-func encodeResult(ctx context.Context, what string, v any, reader lossless.Reader) (json.RawMessage, error) {
-	t := taskOf(ctx)
-	data, err := run.Encode(what, v)
-	if err == nil {
-		err = t.checkSent(what, v, reader)
-	}
-	if err != nil && run.AsError(err).Type == ErrorInvalid && (t.gaveEffectID.Load() || hasEffects(&t.effects)) {
-		return nil, run.RefusedResult{Err: err}
-	}
-	return data, err
-}
-
-// checkSent checks whether encoding a step's value loses data. v must already have been encoded without an error.
-func (t *task) checkSent(what string, v any, reader lossless.Reader) error {
-	if t.r.run.Rules < replayrules.Lossless {
-		return nil
-	}
-	if err := lossRules(t.r.run.Rules).check(what, v, reader); err != nil {
-		return run.Invalid("%s: %v", what, err)
-	}
-	return nil
 }
 
 // encodeSent encodes a value that the run's code sends, such as a child's input. It also checks that the
@@ -104,21 +67,6 @@ func (m *machine) checksValues() bool {
 	return m.code == nil && m.run.Rules >= replayrules.Lossless && !m.replay.expects() && !m.hasPassed()
 }
 
-// refusedEffect returns the error for a value in the step's effects that has lost data.
-func (t *task) refusedEffect() (err error) {
-	rules := lossRules(t.r.run.Rules)
-	for i := range t.effects.Appends {
-		err = cmp.Or(err, rules.refusal(t.effects.Appends[i].Event.Data))
-	}
-	for _, k := range t.effects.Keys {
-		err = cmp.Or(err, rules.refusal(k.Value))
-	}
-	for _, r := range t.effects.Runs {
-		err = cmp.Or(err, rules.refusal(r.Input, r.SignalInput))
-	}
-	return err
-}
-
 // eventData encodes an event's data before managers.Effects gets it. Effects would check the value for data
 // loss even in a replay, which must skip that check.
 func (m *machine) eventData(typ string, data any) any {
@@ -151,4 +99,23 @@ func decode(data json.RawMessage, into any) error {
 // the sender does not know the Go types.
 func undecodable(what string, err error) *Error {
 	return run.Invalid("%s", jsonvalue.Explain(what, err))
+}
+
+// encodeOutside encodes a value as JSON for a caller that is not workflow code, such as a client that starts a run.
+func encodeOutside(what string, v any) ([]byte, error) {
+	data, err := run.Encode(what, v)
+	if err != nil {
+		return nil, lossless.Refused{Err: outside(err)}
+	}
+	return data, nil
+}
+
+// outside converts an *Error to an event.Error with the matching code. A caller outside of a run would mistake an
+// *Error for a failure of the run.
+func outside(err error) error {
+	e := (*Error)(nil)
+	if !errors.As(err, &e) {
+		return err
+	}
+	return event.Errorf(event.Code(strings.TrimPrefix(e.Type, "edri.")), "%s", e.Message)
 }

@@ -7,21 +7,7 @@ import (
 	"github.com/edri-io/edri/internal/format/run"
 )
 
-// Version lets you change a workflow's code while runs are in progress. It returns the number of the branch
-// that this run takes at the named change:
-//
-//   - highest, if the run reaches this point for the first time
-//   - the recorded version, in a replay
-//   - lowest, if the run passed this point before the code had this call. A run whose next step is
-//     under way has passed it.
-//
-// The workflow's code must keep a branch for each version in the range [lowest, highest]:
-//
-//	if workflows.Version(ctx, "check address", 0, 1) >= 1 {
-//		… // only runs that have not passed here
-//	}
-//
-// The result for one change is the same for the whole run.
+// Version implements workflows.Version.
 func Version(ctx Context, change string, lowest, highest int) int {
 	m := ctx.s.m
 	m.enterChanging()
@@ -82,8 +68,7 @@ func (m *machine) mark(change string, lowest, highest int) int {
 	return highest
 }
 
-// Upsert sets search attributes of the run; a nil value removes one. They must be declared in
-// Options.Attributes.
+// Upsert implements workflows.Upsert.
 func Upsert(ctx Context, attributes map[string]any) {
 	m := ctx.s.m
 	m.enterChanging()

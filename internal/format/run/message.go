@@ -110,3 +110,6 @@ type Answer struct {
 	Result []byte // the query handler's answer, as JSON
 	Err    *Error
 }
+
+// AliveEvery is the interval between a worker's keep-alive messages; see Reply.Alive.
+const AliveEvery = time.Second

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/run/errortext"
@@ -14,15 +14,65 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// foreignStep returns a step whose function runs in the SDK.
-func foreignStep(c *foreignCode, name string, options StepOptions) Step[any, any] {
-	return Step[any, any]{&stepSpec{
-		name: name, options: options, err: event.CheckName("step", name), call: attemptForeign,
-		check: func(result json.RawMessage) error {
-			_, err := c.look("result", name, result)
-			return err
-		},
-	}}
+// withdrawTime is how long a task at a closed gate waits for the stopping worker to withdraw it.
+const withdrawTime = 5 * time.Second
+
+// passGate holds the task back while its worker tries to move to another host. If the worker moves, the
+// task is withdrawn like a task that waits for a slot. Call leave when the task has ended.
+func (t *task) passGate(gate *foreign.Gate) (leave func()) {
+	if t.Call.once() || t.After > 0 {
+		gate.Pin()
+	}
+	if gate.Enter() {
+		return gate.Leave
+	}
+	if t.isMovable() {
+		_ = timing.Sleep(t.ctx, withdrawTime) // acquire notices the withdrawal
+	}
+	return func() {}
+}
+
+// joinStarts keeps a stopping host waiting until the SDK has been sent the task's step, or the task has ended.
+func (t *task) joinStarts() {
+	if t.foreign != nil && t.Call.once() && !t.attached {
+		t.foreign.Sent = t.set.foreign.Starts().Join()
+	}
+}
+
+// hostStops returns a channel that is closed when the SDK's host prepares its stop. It returns nil unless the task is
+// an at-most-once step of an SDK.
+func (t *task) hostStops() <-chan struct{} {
+	if t.foreign == nil || !t.Call.once() {
+		return nil
+	}
+	return t.set.foreign.Starts().Finishing()
+}
+
+// postpone records that an at-most-once step has not begun, although the history has its start. The next host then runs
+// the step, instead of failing it with ErrorUnknown. It returns when that record is committed.
+func (t *task) postpone() {
+	now, committed := t.worker.Clock.Now(), make(chan struct{})
+	t.set.post(func() {
+		t.leave()
+		res := &result{seq: t.Seq, attempt: t.Attempt, began: now, ended: now, err: run.Cancellation(notUnderWay), postponed: true}
+		t.set.owner.Driver().AddResult(res)
+	})
+	t.set.afterCommit(func() { close(committed) })
+	select {
+	case <-committed:
+	case <-t.ctx.Done():
+	}
+}
+
+// goHoldingInput starts a step's attempt whose input is stored in the SDK. It makes the SDK keep that
+// input, because the execution of the workflow's code may be dropped while the attempt waits to run.
+func (t *task) goHoldingInput() {
+	var release func()
+	t.foreign.Ref, release = t.Call.HoldInput()
+	t.worker.goroutines.Go(func() {
+		defer release()
+		t.execute()
+	})
 }
 
 // attemptForeign is the Go function of every step that is written in another language. It asks the SDK to
@@ -30,13 +80,13 @@ func foreignStep(c *foreignCode, name string, options StepOptions) Step[any, any
 func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage, error) {
 	t := taskOf(ctx)
 	a := t.foreign
-	a.Name, a.EffectID, a.Input, a.Heartbeat = t.step.name, EffectID(ctx), input, t.before
-	a.Memo = t.memo
+	a.Name, a.EffectID, a.Input, a.Heartbeat = t.Call.name, EffectID(ctx), input, t.Before
+	a.Memo = t.Memo
 	a.CutOff = t.cutOffLimit()
-	a.MaxAttempts = t.step.options.Retry.failsAfter(ErrorInvalid)
+	a.MaxAttempts = failsAfter(&t.Call.options.Retry, ErrorInvalid)
 	a.TraceParent, a.TraceState = t.trace.Parent, t.trace.State
-	if t.r.run.Rules >= replayrules.Lossless {
-		a.Rules = t.r.run.Rules
+	if t.run.Rules >= replayrules.Lossless {
+		a.Rules = t.run.Rules
 	}
 	a.Origin = t.output.origin
 	// The step's function cannot be told that its details are refused. So it is stopped, and the run is paused.
@@ -52,7 +102,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 			stop(run.RefusedResult{Err: Final(err)})
 		}
 	}
-	r, err := t.r.foreign.Attempt(ctx, a)
+	r, err := t.set.foreign.Attempt(ctx, a)
 	refused, isRefused := errors.AsType[run.RefusedResult](context.Cause(ctx))
 	switch {
 	case isRefused && (err != nil || r.Error != nil): // a step that has succeeded needs no details
@@ -63,10 +113,10 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		return nil, ctx.Err()
 	case r.Error != nil && r.CutOff:
 		return nil, run.TimeoutError(timeoutHeartbeat)
-	case r.Error != nil && r.Error.Type == ErrorCanceled && t.attached && t.step.options.anyTimeout() != "":
+	case r.Error != nil && r.Error.Type == ErrorCanceled && t.attached && anyTimeout(&t.Call.options) != "":
 		// The SDK was connected to another host process before. That host interrupted the attempt for a
 		// timeout, and was lost before it committed the failure.
-		return nil, run.TimeoutError(t.step.options.anyTimeout())
+		return nil, run.TimeoutError(anyTimeout(&t.Call.options))
 	case r.Error != nil && r.Pause:
 		return nil, run.RefusedResult{Err: errorOf(r.Error)}
 	case r.Error != nil:
@@ -77,19 +127,19 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		}
 		return nil, failure
 	case r.HasEffects():
-		effects, err := managers.DecodeForeignEffects(r, run.SourceOf(t.r.run.Type))
+		effects, err := managers.DecodeForeignEffects(r, run.SourceOf(t.run.Type))
 		if err != nil {
 			return nil, invalidEffects("effects", err)
 		}
 		t.effects = effects
 	}
-	return run.Encode("result of step "+t.step.name, valueOf(r.Value))
+	return run.Encode("result of step "+t.Call.name, valueOf(r.Value))
 }
 
 // anyTimeout guesses which timeout made an earlier host process interrupt an attempt. It returns the timeout's
 // name, or "" if the step has no such timeout. It prefers the heartbeat timeout, because this process would have
 // detected the other timeouts from the attempt's age.
-func (o *StepOptions) anyTimeout() string {
+func anyTimeout(o *StepOptions) string {
 	switch {
 	case o.Heartbeat > 0:
 		return timeoutHeartbeat
@@ -111,44 +161,4 @@ func whyCanceled(cause error) string {
 		return foreign.Shutdown
 	}
 	return foreign.Gone
-}
-
-// attach takes over a step's attempt that the SDK started while it was connected to another host process.
-// It reports whether there is such an attempt.
-func (r *live) attach(o *op) bool {
-	if r.foreign == nil {
-		return false
-	}
-	a := &foreign.Attempt{Seq: o.seq, Number: o.attempt}
-	age, ok := r.foreign.Claim(a)
-	if !ok {
-		return false
-	}
-	t := r.newTask(o)
-	t.foreign, t.attached, t.age = a, true, age
-	t.state.Store(taskBegun)
-	if o.canceled {
-		t.interrupt(o)
-	}
-	r.start(t)
-	return true
-}
-
-// forgetBatch tells the SDK that it need no longer keep the step results in r.batch. They are committed, or
-// the run no longer waits for them.
-func (r *live) forgetBatch() {
-	for i := 0; r.foreign != nil && i < len(r.batch); i++ {
-		if res := r.batch[i].result; res != nil && res.foreign != nil {
-			r.foreign.Forget(res.foreign)
-		}
-	}
-}
-
-// fits reports whether this process has enough memory to keep a run whose code is in an SDK. It checks only
-// once, after that code has first run. Nothing is committed or started by then, so the run can be returned
-// to the leader without losing work.
-func (r *live) fits() bool {
-	first := r.foreign != nil && !r.admitted
-	r.admitted = true
-	return !first || r.foreign.Fits()
 }
