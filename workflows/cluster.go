@@ -8,17 +8,6 @@ type Cluster = run.Cluster
 // Definition describes a workflow's code to a cluster.
 type Definition = run.Definition
 
-// AttributeType is the type of an attribute's values.
-type AttributeType = run.AttributeType
-
-// The types of search attributes. A time is an RFC 3339 string.
-const (
-	TypeString = run.TypeString
-	TypeNumber = run.TypeNumber
-	TypeBool   = run.TypeBool
-	TypeTime   = run.TypeTime
-)
-
 // Workflow names a version of a workflow's code.
 type Workflow = run.Workflow
 

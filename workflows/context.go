@@ -1,139 +1,47 @@
 package workflows
 
 import (
-	"slices"
 	"time"
 
-	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
 // Context replaces context.Context in a workflow's code. It belongs to one run, and cancels the
 // operations that use it. Use it only in the run's code, never in a goroutine or a step.
-type Context struct{ s *scope }
+type Context = machine.Context
 
-// scope is the state behind a Context. All operations in a scope are canceled together.
-type scope struct {
-	m        *machine
-	parent   *scope
-	children []*scope
-	err      *Error // why the scope was canceled, or nil
-	phase    int    // the cancel's place in the order of timers and other inputs; see arrivals
-	deadline *op    // the timer that will cancel the scope
-}
+// WithCancel returns a child context and a function that cancels it.
+func WithCancel(ctx Context) (_ Context, cancel func()) { return machine.WithCancel(ctx) }
 
-func (s *scope) child() *scope {
-	c := &scope{m: s.m, parent: s, err: s.err, phase: s.phase}
-	s.children = append(s.children, c)
-	return c
-}
-
-// each calls f for the scope and all its descendants.
-func (s *scope) each(f func(*scope)) {
-	f(s)
-	for _, c := range s.children {
-		c.each(f)
-	}
-}
-
-// cancel cancels a Context, all Contexts that are derived from it, and their operations.
-func (s *scope) cancel(why *Error) {
-	s.each(func(s *scope) {
-		if s.err == nil {
-			s.err = why
-			s.phase = s.m.arrivals.phase()
-		}
-	})
-	s.m.cancelOps()
-}
-
-// Err is nil until ctx is canceled; then it says why: an *Error of type ErrorCanceled or,
-// after a deadline, ErrorTimeout.
-func (ctx Context) Err() error {
-	ctx.s.m.enter()
-	return ctx.s.failure()
-}
-
-func (s *scope) failure() error {
-	if s.err == nil {
-		return nil // a nil *Error would be a non-nil error
-	}
-	return s.err
-}
-
-// WithCancel implements workflows.WithCancel.
-func WithCancel(ctx Context) (_ Context, cancel func()) {
-	m := ctx.s.m
-	m.enter()
-	s := ctx.s.child()
-	return Context{s}, func() {
-		m.enterChanging()
-		m.finishScope(ctx.s, s, run.Cancellation("by the workflow's code"))
-	}
-}
-
-// WithTimeout implements workflows.WithTimeout.
+// WithTimeout returns a context that is canceled after d, or earlier by cancel. The cluster keeps
+// the timer, so it survives crashes. If the timer cannot be set, for example for more than 100
+// years, the context is canceled at once and Err says why.
+//
+// A step that is under way is only asked to end, and the workflow still gets its result. See WithHardTimeout.
 func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
-	m := ctx.s.m
-	m.enterChanging()
-	s := ctx.s.child()
-	if s.err == nil {
-		s.deadline = m.setTimer(ctx.s, d)
-		if s.deadline.done {
-			s.err = run.ToError(s.deadline.err) // the timer failed, so cancel now rather than never
-		}
-		s.deadline.then = func() {
-			if s.deadline.err == nil {
-				s.cancel(timedOut("deadline of the context", nil))
-			}
-		}
-	}
-	return Context{s}, func() {
-		m.enterChanging()
-		m.finishScope(ctx.s, s, run.Cancellation("by the workflow's code"))
-		if s.deadline != nil {
-			m.cancelTimer(s.deadline)
-		}
-	}
+	return machine.WithTimeout(ctx, d)
 }
 
-// WithoutCancel implements workflows.WithoutCancel.
-func WithoutCancel(ctx Context) Context {
-	ctx.s.m.enter()
-	return Context{&scope{m: ctx.s.m}}
+// WithDeadline is like WithTimeout, with a deadline on the run's clock; see Now.
+func WithDeadline(ctx Context, t time.Time) (_ Context, cancel func()) {
+	return machine.WithTimeout(ctx, t.Sub(machine.Now(ctx)))
 }
 
-// finishScope cancels the scope of a Context, and removes it from its parent.
-func (m *machine) finishScope(parent, s *scope, why *Error) {
-	s.cancel(why)
-	if i := slices.Index(parent.children, s); i >= 0 {
-		parent.children = slices.Delete(parent.children, i, i+1)
-	}
-}
-
-// WithHardTimeout implements workflows.WithHardTimeout.
+// WithHardTimeout is like WithTimeout, and also ends the wait for a step that ignores its context. If the
+// function has not returned a second after the timeout, the step fails with ErrorCanceled. Its result and
+// effects are then discarded, although it may still change other systems.
+//
+// In a run that began below feature level 5, WithHardTimeout is the same as WithTimeout.
 func WithHardTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
-	limited, cancel := WithTimeout(ctx, d)
-	if timer := limited.s.deadline; timer != nil {
-		cancelScope := timer.then
-		timer.then = func() {
-			cancelScope()
-			if timer.err == nil {
-				limited.s.timeOutSteps()
-			}
-		}
-	}
-	return limited, cancel
+	return machine.WithHardTimeout(ctx, d)
 }
 
-// timeOutSteps marks all unfinished steps of a canceled Context as timed out, so that the run waits only
-// briefly for them. This includes steps that were canceled earlier.
-func (s *scope) timeOutSteps() {
-	for _, o := range s.m.openSteps() {
-		for outer := o.scope; outer != nil && !o.timedOut; outer = outer.parent {
-			if outer == s {
-				o.timedOut = true
-				s.m.todo = append(s.m.todo, o)
-			}
-		}
-	}
-}
+// WithoutCancel returns a context of the same run that is not canceled with ctx. Use it for
+// cleanup.
+func WithoutCancel(ctx Context) Context { return machine.WithoutCancel(ctx) }
+
+// RunInfo describes the current run.
+type RunInfo = machine.RunInfo
+
+// Info describes the current run.
+func Info(ctx Context) RunInfo { return machine.Info(ctx) }

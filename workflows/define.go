@@ -2,112 +2,53 @@ package workflows
 
 import (
 	"encoding/json"
-	"maps"
-	"reflect"
-	"time"
 
-	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
+// Function is one version of a workflow's code: a Go function from In to Out. Both are
+// kept as JSON.
+type Function[In, Out any] struct{ def *machine.Definition }
+
 // Options are the optional settings of a workflow. The zero Options are the defaults.
-type Options struct {
-	Description string // shown to operators
-	// Attributes declares the search attributes that runs may have, at most 20; see Upsert.
-	Attributes map[string]AttributeType
-	// Ended runs are deleted after RetentionAge (0: 7 days). The oldest ended runs are also deleted if
-	// there are more than RetentionCount (0: no limit).
-	RetentionAge   time.Duration
-	RetentionCount uint64
-	// PanicFails makes a panic in the workflow's code fail the run. By default a panic blocks the run,
-	// which can continue after the code is fixed.
-	PanicFails bool
-	// GracePeriod is how long a run waits for its open steps, requests and children after its function has succeeded.
-	// It is also how long a run may clean up after its timeout. If a paused child delays its compensations, it waits up
-	// to a day longer. 0 means one minute, and the limit is 100 years. Runs with older rules ignore it.
-	GracePeriod time.Duration
-	// Queue makes each run wait for a permit from this queue. The run holds the permit until it ends.
-	// KeyAttribute names the attribute whose value is the run's key for the queue's per-key limits. The
-	// attribute is a string unless Attributes declares it.
-	Queue        *Queue
-	KeyAttribute string
-	// RecordInputs sets StepOptions.RecordInput for all steps.
-	RecordInputs bool
-	// ExpectedErrors names the error types that are normal business outcomes, such as a declined card. A run that fails
-	// with such an error does not count as a failure that an operator must resolve, unless it leaves Unfinished work.
-	// Add ErrorCanceled if canceling a run in the middle of a step or request does no harm, and needs no report.
-	ExpectedErrors []string
-	// Inherit names the fields of a run's JSON metadata (its memo) that are copied to its children and spawned
-	// runs, such as a tenant. If the new run sets such a field itself, it keeps its own value.
-	Inherit []string
-	// Around is the middleware around each attempt of a step, outermost first.
-	Around []managers.Middleware
+type Options = machine.Options
+
+// Defined is a Function with any type parameters.
+type Defined interface{ definition() *machine.Definition }
+
+// Define defines one version of a workflow. Versions count from 1. One Runner can have several
+// versions of a workflow. Each run stays with the version that it was started with.
+//
+// The workflow's code must be deterministic: with the same input, and the same results from this package, it makes the
+// same calls to this package in the same order. All that varies (time, randomness, the order of maps, goroutines,
+// anything outside) belongs in steps, or comes from this package: Now, Random, NewID, Go.
+func Define[In, Out any](name string, version uint32, code func(Context, In) (Out, error), options ...Options) *Function[In, Out] {
+	var with Options
+	if len(options) > 0 {
+		with = options[0]
+	}
+	return &Function[In, Out]{machine.NewDefinition(name, version, code, with)}
 }
 
-// definition is a Function without its type parameters.
-type definition struct {
-	name    string
-	version uint32
-	options Options
-	input   reflect.Type
-	// call runs the workflow's Go function, and returns its result as JSON.
-	call func(ctx Context, input json.RawMessage) (json.RawMessage, error)
-	err  error // set if the arguments of Define were invalid
-	// worker runs the workflow's code if that code is in another language, and is then used instead of
-	// definition.call. It is nil for Go code.
-	worker foreign.Worker
+// DefineForeign defines a workflow whose code is in another language. It is for edri's own workflow host,
+// to which the SDKs connect. Other programs use Define.
+func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
+	return &Function[json.RawMessage, json.RawMessage]{machine.NewForeignDefinition(w, worker)}
 }
 
-// declareKey declares the search attribute that KeyAttribute names as a string, unless Attributes already declares it.
-func (o *Options) declareKey() {
-	if key := o.KeyAttribute; key != "" && o.Attributes[key] == "" {
-		all := map[string]AttributeType{key: TypeString}
-		maps.Copy(all, o.Attributes)
-		o.Attributes = all
-	}
-}
+func (f *Function[In, Out]) definition() *machine.Definition { return f.def }
 
-func (d *definition) check() error {
-	err := event.CheckName("workflow", d.name)
-	if err == nil && d.version == 0 {
-		return event.Errorf(event.CodeInvalid, "workflow %s: version 0 is invalid; versions count from 1", d.name)
-	}
-	if period := d.options.GracePeriod; err == nil && (period < 0 || period > run.MaxTimer) {
-		return event.Errorf(event.CodeInvalid, "workflow %s: the grace period %v is not within 0 and 100 years", d.name, period)
-	}
-	return err
-}
+// Name returns the workflow's name.
+func (f *Function[In, Out]) Name() string { return f.def.Name }
 
-// forCluster returns the definition in the form that is sent to the cluster.
-func (d *definition) forCluster() run.Definition {
-	return run.Definition{
-		Name: d.name, Version: d.version, Description: d.options.Description,
-		Attributes:   d.options.Attributes,
-		RetentionAge: d.options.RetentionAge, RetentionCount: d.options.RetentionCount,
-		Queue: d.options.Queue, KeyAttribute: d.options.KeyAttribute,
-	}
-}
+// Version returns the version that was passed to Define.
+func (f *Function[In, Out]) Version() uint32 { return f.def.Version }
 
-// newDefinition implements workflows.Define.
-func newDefinition[In, Out any](name string, version uint32, code func(Context, In) (Out, error), options Options) *definition {
-	d := &definition{name: name, version: version, options: options, input: reflect.TypeFor[In]()}
-	if d.err = d.check(); d.err == nil && code == nil {
-		d.err = event.Errorf(event.CodeInvalid, "workflow %s: has no code; pass a function to Define", name)
+func definitions(list []Defined) []*machine.Definition {
+	defs := make([]*machine.Definition, len(list))
+	for i, d := range list {
+		defs[i] = d.definition()
 	}
-	d.options.declareKey()
-	d.call = func(ctx Context, input json.RawMessage) (json.RawMessage, error) {
-		var in In
-		if err := decode(input, &in); err != nil {
-			return nil, ctx.s.m.cannotDecode(foreign.OfOther, "input of workflow "+name, err)
-		}
-		out, err := code(ctx, in)
-		if err != nil {
-			return nil, err
-		}
-		return ctx.s.m.encodeSent("result of workflow "+name, out, lossless.OwnType)
-	}
-	return d
+	return defs
 }

@@ -171,7 +171,7 @@ func TestAForeignGoroutineIsFound(t *testing.T) {
 				w.start("foreign", "r", nil)
 				reason, details := w.blockedBy("r")
 				if reason != "panic" || !strings.Contains(details, "goroutine that is not the run's") || !strings.Contains(details, "TestAForeignGoroutineIsFound.func") ||
-					strings.Contains(details, "(*machine)") {
+					strings.Contains(details, "(*Machine)") {
 					t.Errorf("blocked by %s: %s", reason, details)
 				}
 			}, flow)

@@ -1,155 +1,21 @@
 package workflows
 
-import (
-	"encoding/json"
-	"errors"
-	"fmt"
-	"reflect"
-	"slices"
+import "github.com/edri-io/edri/workflows/internal/machine"
 
-	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/internal/format/run"
-	"github.com/edri-io/edri/internal/format/run/unfinished"
-)
+// ContinueAsNew returns a special error for the workflow's function to return. It ends the run and starts a new one
+// with the same ID and the given input, which keeps histories short. The new run gets the memo, the attributes, all
+// unreceived signals, and the updates whose handlers have not begun (see DrainUpdates). The value must have the
+// workflow's input type. An input of up to 956 KiB always fits.
+//
+// The registered compensations are dropped. To undo earlier work, the new run must call Compensate again. If you join
+// the special error with other errors, the run is paused.
+func ContinueAsNew(in any) error { return machine.ContinueAsNew(in) }
 
-// ContinueAsNew implements workflows.ContinueAsNew.
-func ContinueAsNew(in any) error { return &run.Continuation{Input: in} }
+// ContinueAsVersion is ContinueAsNew with another version of the workflow's code. The value must have that
+// version's input type.
+func ContinueAsVersion(version uint32, in any) error { return machine.ContinueAsVersion(version, in) }
 
-// ContinueAsVersion implements workflows.ContinueAsVersion.
-func ContinueAsVersion(version uint32, in any) error {
-	return &run.Continuation{Input: in, Version: version}
-}
-
-func asContinued(err error) *run.Continuation {
-	c := (*run.Continuation)(nil)
-	errors.As(err, &c)
-	return c
-}
-
-// isJoined reports whether err consists of several errors.
-func isJoined(err error) bool {
-	inner := run.Unwrap(err)
-	return len(inner) > 1 || len(inner) == 1 && isJoined(inner[0])
-}
-
-// Compensate implements workflows.Compensate.
-func Compensate(ctx Context, undo func(Context) error) {
-	m := ctx.s.m
-	m.enterChanging()
-	m.undo = append(m.undo, undo)
-	m.unfinished.add(unfinished.CompensationOwed, "", 1)
-	m.co.leaveIfAbandoned() // the worker reports the owed compensations even if the code gets stuck next
-}
-
-// compensate calls the functions given to Compensate, the last first, and returns the run's
-// error.
-func (m *machine) compensate(err error) error {
-	failed := m.undoAll()
-	if m.hasBranches() {
-		// Only now do coroutines stop waiting for child runs that were left running. A child that completes
-		// during the first compensations may need its own compensation.
-		m.branches.released = true
-		failed = append(failed, m.undoAll()...)
-	}
-	if len(failed) == 0 {
-		return err
-	}
-	return run.WithSuffix(err, fmt.Sprintf("; compensation: %v", errors.Join(failed...)))
-}
-
-// undoAll stops the run's other coroutines and calls the compensations, until no new compensations are registered.
-func (m *machine) undoAll() (failed []error) {
-	m.stopBranches()
-	m.forgetCaught()
-	for len(m.undo) > 0 && (!m.undoing || m.adopts(replayrules.ChangeCleanup)) {
-		if !m.undoing {
-			m.undoing, m.beforeUndo = true, m.seq
-		}
-		undo := m.undo
-		m.undo = nil
-		for _, f := range slices.Backward(undo) {
-			m.co.leaveIfAbandoned()
-			before := m.seq
-			err := f(Context{&scope{m: m}})
-			m.co.leaveIfAbandoned()
-			m.awaitCompensation(before)
-			if err != nil {
-				failed = append(failed, err)
-				m.unfinished.add(unfinished.CompensationFailed, "", 1)
-			}
-			m.unfinished.add(unfinished.CompensationOwed, "", -1)
-		}
-		m.stopBranches()
-	}
-	return failed
-}
-
-// hasCompensated reports whether a compensation has asked for any work.
-func (m *machine) hasCompensated() bool { return m.undoing && m.seq > m.beforeUndo }
-
-// compensates reports whether the code asked for the operation after the compensations had begun.
-func (o *op) compensates() bool { return o.m.undoing && o.seq > o.m.beforeUndo }
-
-// finish ends the run.
-func (m *machine) finish(result json.RawMessage, err error, next *run.Continuation) {
-	if m.holdEnd(func() { m.finish(result, err, next) }) {
-		return
-	}
-	end := &run.End{Status: Completed, Result: result}
-	kind, record := KindCompleted, run.EndRecord{Result: result}
-	switch {
-	case next != nil:
-		if isJoined(err) && !m.replay.expects() {
-			m.refuseCode(run.Invalid("the workflow has returned ContinueAsNew joined with another error, which the next run would lose: "+
-				"handle that error, or return it alone: %v", err))
-			return
-		}
-		var input json.RawMessage
-		input, err = m.nextInput(next)
-		if err == nil {
-			kind, record = KindContinued, run.EndRecord{Input: input}
-			end = &run.End{Status: Continued, Next: &Start{Type: m.def.name, Version: next.Version, Input: input}}
-			for _, s := range m.unread {
-				end.Signals = append(end.Signals, Signal{Name: s.Name, Input: s.Input})
-			}
-			break
-		}
-		m.noteUnsentEnd(err)
-		fallthrough
-	case err != nil:
-		e := run.ToRecorded(err)
-		kind, record = KindFailed, run.EndRecord{Error: e}
-		end = &run.End{Status: Failed, Err: e}
-		if m.cancelled && e.Type == ErrorCanceled {
-			kind, end.Status = KindCanceled, Canceled
-		}
-		record.Compensated = m.hasCompensated()
-	}
-	m.co.leaveIfAbandoned()
-	m.endAt = m.emit(kind, run.MustMarshal(record), *end)
-	m.end = end
-}
-
-// acceptsInput reports whether the run may continue as new with a value of the type, which is nil for a nil value.
-func (m *machine) acceptsInput(got reflect.Type) bool {
-	want := m.def.input
-	isAny := want != nil && want.Kind() == reflect.Interface && want.NumMethod() == 0
-	// A history may record that a run with the input type any has failed here.
-	return got == want || isAny && !m.replay.recorded(KindFailed, 0)
-}
-
-func (m *machine) nextInput(next *run.Continuation) (json.RawMessage, error) {
-	if got := reflect.TypeOf(next.Input); next.Version == 0 && !m.acceptsInput(got) {
-		return nil, &Error{Type: ErrorInvalid, Message: fmt.Sprintf("the input to continue with is a %v and not a %v", got, m.def.input)}
-	}
-	reader := lossless.SameType
-	if next.Version == 0 && reflect.TypeOf(next.Input) != m.def.input {
-		reader = lossless.Untyped
-	}
-	input, err := m.encodeSent("input to continue with", next.Input, reader)
-	if size := len(input) + len(m.begun.Memo); err == nil && size > run.MaxPayload {
-		return nil, run.TooLarge("input to continue with, and the memo that goes along", size, run.MaxPayload)
-	}
-	return input, err
-}
+// Compensate registers a function that is called if the workflow's function returns an error. Use it to reverse a
+// completed step. Compensations run in reverse order, each with a context that is not canceled. If one fails, the
+// others still run, and the run's error reports the failure. ContinueAsNew drops the compensations.
+func Compensate(ctx Context, undo func(Context) error) { machine.Compensate(ctx, undo) }

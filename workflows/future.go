@@ -1,204 +1,63 @@
 package workflows
 
-import (
-	"cmp"
-	"fmt"
-	"slices"
+import "github.com/edri-io/edri/workflows/internal/machine"
 
-	"github.com/edri-io/edri/internal/format/run"
-	"github.com/edri-io/edri/internal/worker/foreign"
-)
+// Future is the result of an operation that may not have finished yet.
+type Future[T any] struct{ o *machine.Op }
 
-// Await implements workflows.Await.
-func Await(ctx Context, cond func() bool) error {
-	co := ctx.s.m.enterChanging()
-	defer func() { co.poll = false }()
-	for first := true; !cond(); first = false {
-		ctx.s.m.co.leaveIfAbandoned()
-		if ctx.s.isOver() {
-			return ctx.s.err
-		}
-		co.poll, co.idle = true, !first
-		co.park(nil)
-	}
-	return nil
-}
+// Get waits for the result. An error is an *Error, even if ctx is canceled first.
+func (f *Future[T]) Get(ctx Context) (T, error) { return machine.Get[T](ctx, f.o) }
 
-// resultOf waits for an operation's result. The caller has already checked that it runs on a coroutine.
-func resultOf[T any](ctx Context, o *op) (T, error) {
-	var result T
-	s, co := ctx.s, o.m.co.current
-	if !o.isReady() {
-		if co.readOnly {
-			panic("a query or a validator must not change the run, nor wait")
-		}
-		if o.m.skipsWait(o) {
-			co.unwinds = true
-			return result, o.m.unwinding.skippedError()
-		}
-		o.beginWait()
-		co.park(func() bool { return o.isReady() || s.isOver() && o.outlastsWait() })
-		o.endWait()
-	}
-	if !o.isReady() {
-		return result, s.err
-	}
-	if o.unreadSignal != "" && !co.readOnly {
-		o.unreadSignal = ""
-	}
-	if o.err != nil {
-		o.readError()
-		return result, o.err
-	}
-	if o.value != nil {
-		return o.value.(T), nil
-	}
-	if err := decode(o.result, &result); err != nil {
-		o.m.co.leaveIfAbandoned()
-		// The result comes from the history, but no code has read it before. An earlier deploy may have
-		// written it with another type, so pause the run.
-		if o.replayed && o.m.call.live && o.m.hashed() && !co.readOnly {
-			o.m.pauseByValue(undecodable("result of "+o.name, err).Message)
-		}
-		return result, o.m.cannotDecode(foreign.OfOther, "result of "+o.name, err)
-	}
-	return result, nil
-}
+// Ready reports whether Get would not wait.
+func (f *Future[T]) Ready() bool { return f.o.Ready() }
 
-// getResult implements Future.Get.
-func getResult[T any](ctx Context, o *op) (T, error) {
-	o.m.enter()
-	return resultOf[T](ctx, o)
-}
+func (f *Future[T]) waitable() machine.Waitable { return f.o.Waitable() }
 
-// Ready implements Future.Ready.
-func (o *op) Ready() bool {
-	if !o.m.enter().readOnly {
-		o.awaited = true // polling, for example in a condition of Await, counts as waiting
-		o.unreadSignal = ""
-	}
-	return o.isReady()
-}
+// Awaitable is a Future or a Channel.
+type Awaitable interface{ waitable() machine.Waitable }
 
-func (o *op) beginWait() {
-	o.awaited, o.lostRace, o.givenUp = true, false, false
-}
-
-func (o *op) endWait() {
-	o.lostRace = !o.done
-	o.givenUp = o.lostRace && o.scope.err == nil
-}
-
-// waitable is an operation, or else the signals with one name.
-type waitable struct {
-	o       *op
-	signals channel[struct{}]
-}
-
-// Waitable returns the operation in the form that FirstN and All take.
-func (o *op) Waitable() waitable { return waitable{o: o} }
-
-func (w waitable) ready() bool {
-	if w.o == nil {
-		return w.signals.ready()
-	}
-	return w.o.isReady()
-}
-
-// eachOp calls f for the operations in a list. They track when code waits for them, so that an operation that loses a
-// race is not reported as unfinished work.
-func eachOp(of []waitable, f func(*op)) {
-	for _, w := range of {
-		if w.o != nil {
-			f(w.o)
-		}
-	}
-}
-
-// signalsOf returns the names of the signals in a list.
-func signalsOf(of []waitable) (names []string) {
-	for _, w := range of {
-		if w.o == nil {
-			names = append(names, w.signals.name)
-		}
-	}
-	return names
-}
-
-// awaitFirstN implements workflows.FirstN.
-func awaitFirstN(ctx Context, n int, of ...waitable) ([]int, error) {
-	m := ctx.s.m
-	co := m.enterChanging()
-	if n > len(of) {
-		panic(fmt.Sprintf("waits for %d of %d", n, len(of)))
-	}
-	eachOp(of, (*op).beginWait)
-	enough := func() bool {
-		found := 0
-		for _, a := range of {
-			if found >= n {
-				break
-			}
-			if a.ready() {
-				found++
-			}
-		}
-		return found >= n
-	}
-	if !enough() {
-		s := ctx.s
-		co.signals = signalsOf(of)
-		co.park(func() bool { return s.isOver() || enough() })
-		co.signals = nil
-		if !enough() {
-			eachOp(of, (*op).endWait)
-			return nil, s.err
-		}
-	}
-	eachOp(of, (*op).endWait)
-	ready := make([]int, 0, n)
+func waitables(of []Awaitable) []machine.Waitable {
+	list := make([]machine.Waitable, len(of))
 	for i, a := range of {
-		if a.ready() {
-			ready = append(ready, i)
-		}
+		list[i] = a.waitable()
 	}
-	return ready, nil
+	return list
 }
 
-// awaitAll implements workflows.All.
-func awaitAll(ctx Context, of ...waitable) error {
-	if _, err := awaitFirstN(ctx, len(of), of...); err != nil {
-		return err
+// First waits until one of its arguments is ready, and returns its index. If several are ready, it
+// returns the lowest index. The others continue; cancel their context to stop them.
+//
+// To wait for a signal, pass its Channel. A coroutine that calls Receive takes the next signal even after it has lost.
+func First(ctx Context, of ...Awaitable) (int, error) {
+	ready, err := FirstN(ctx, 1, of...)
+	if err != nil {
+		return -1, err
 	}
-	var first error
-	for _, a := range slices.Backward(of) { // visit all, so that every error counts as read
-		if a.o != nil {
-			a.o.readError()
-			first = cmp.Or(a.o.err, first)
-		}
-	}
-	return first
+	return ready[0], nil
 }
 
-// startBranch implements workflows.Go.
-func startBranch[T any](ctx Context, f func(Context) (T, error)) *op {
-	m := ctx.s.m
-	m.enterChanging()
-	o := &op{m: m, scope: ctx.s, kind: opLocal, name: "coroutine", branch: m.currentBranch()}
-	m.co.spawn(func() {
-		m.co.current.branch = o
-		value, err := f(ctx)
-		m.co.leaveIfAbandoned()
-		if err != nil {
-			m.unfinished.passOn(o, err)
-			failure := run.CoroutineError(err, m)
-			m.noteBranchFailure(o, failure)
-			o.resolve(nil, failure)
-			return
-		}
-		m.noteLateReceiver(o)
-		o.value = value
-		o.resolve(nil, nil)
-	})
-	return o
+// FirstN waits until at least n of its arguments are ready. It returns the indexes of all ready
+// ones, in ascending order.
+func FirstN(ctx Context, n int, of ...Awaitable) ([]int, error) {
+	return machine.FirstN(ctx, n, waitables(of)...)
 }
+
+// All waits until all its arguments are ready, even if some fail. It returns the first error, in
+// the order of the arguments.
+func All(ctx Context, of ...Awaitable) error { return machine.All(ctx, waitables(of)...) }
+
+// Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time, in the same
+// order on each replay. If f fails, the future has an *Error in which errors.Is and errors.As find f's error.
+//
+// If the workflow's function succeeds before f returns, f continues while it waits for steps,
+// requests or children, for at most Options.GracePeriod. Otherwise f is abandoned.
+//
+// If the workflow's function fails or the run is canceled, the function's context is canceled. The run then waits
+// for f's cleanup before it compensates.
+func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
+	return &Future[T]{machine.Go(ctx, f)}
+}
+
+// Await waits until cond holds. cond is called whenever the run makes progress, and may only read
+// the code's variables.
+func Await(ctx Context, cond func() bool) error { return machine.Await(ctx, cond) }

@@ -2,112 +2,28 @@ package workflows
 
 import (
 	"context"
-	"encoding/json"
-	"slices"
-	"strconv"
-	"sync"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/run"
-	"github.com/edri-io/edri/internal/format/runoutput"
-	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/workflows/internal/stepoutput"
+	"github.com/edri-io/edri/workflows/internal/attempt"
 )
 
-// Output implements workflows.Output.
-func Output(ctx context.Context, item any) error {
-	t := taskOf(ctx)
-	t.output.once.Do(func() { t.output.writer = t.startOutput() })
-	w := t.output.writer
-	if w == nil {
-		return stepoutput.ErrEnded
-	}
-	data, err := json.Marshal(item)
-	if err != nil {
-		w.Fail(run.Invalid("output of step %s: %v", t.Call.name, err))
-	} else if len(data) > stepoutput.MaxBytes {
-		w.Fail(run.TooLarge("output of step "+t.Call.name, len(data), stepoutput.MaxBytes))
-	}
-	return w.Add(ctx, data)
+// OutputPart is one piece of the live output that a run's steps write with Output. A reader builds one list of
+// items for each call of a step, and applies each part to that list.
+type OutputPart = run.OutputPart
+
+// OutputAppender is a Cluster that can store output. Packages client and workflowstest implement it.
+type OutputAppender interface {
+	// AppendOutput appends an event to a stream, once.
+	AppendOutput(ctx context.Context, stream string, e event.Event) error
 }
 
-// taskOutput is the state of the items that one attempt of a step writes with Output.
-type taskOutput struct {
-	origin runoutput.Origin
-	once   sync.Once          // starts the writer, or prevents its start once the attempt has ended
-	writer *stepoutput.Writer // nil: the step has written nothing
-}
+// OutputStream returns the stream of a run's output.
+func OutputStream(id string) string { return run.OutputStream(id) }
 
-// outputOrigin identifies the run and the step of an attempt that begins now, so that readers can tell where its
-// output items come from.
-func outputOrigin(of *run.Run, seq uint64) runoutput.Origin {
-	o := runoutput.Origin{Run: of.Number}
-	for _, part := range of.History {
-		o.History = append(o.History, runoutput.Range{part.From, part.To})
-	}
-	if len(o.History) > 0 {
-		o.Call = strconv.FormatUint(uint64(o.History[0][0]), 10) + "/" + strconv.FormatUint(seq, 10)
-	}
-	return o
-}
-
-// locateOutputResult puts the revision of a step's result into the step's output.done event.
-// Readers need the revision to see whether a reset has discarded the result.
-func locateOutputResult(of *run.Run, a *run.Advance) {
-	at := slices.IndexFunc(a.Effects.Appends, func(e managers.Append) bool {
-		return e.Event.Type == runoutput.TypeDone && e.Event.Source == runoutput.Source && e.Stream == OutputStream(of.ID)
-	})
-	if at < 0 || len(of.History) == 0 {
-		return
-	}
-	done, ok := runoutput.Parse(&a.Effects.Appends[at].Event)
-	if !ok {
-		return
-	}
-	var recorded event.Revision
-	for _, record := range a.Records {
-		if record.Reject == nil {
-			recorded++
-		}
-		var step struct{ Seq uint64 }
-		if record.Kind != KindStepCompleted || json.Unmarshal(record.Data, &step) != nil {
-			continue
-		}
-		if origin := outputOrigin(of, step.Seq); origin.Call == done.Origin.Call {
-			origin.History[len(origin.History)-1][1] += recorded
-			done.Origin.History = origin.History
-			a.Effects.Appends = slices.Clone(a.Effects.Appends) // an earlier commit may share the list
-			a.Effects.Appends[at].Event.Data = done.Done().Data
-			return
-		}
-	}
-}
-
-func (t *task) startOutput() *stepoutput.Writer {
-	// A step that is canceled may still succeed, so only the end of its function or its worker stops the writer.
-	return stepoutput.Start(t.worker.Base, t.worker.Cluster, OutputStream(t.run.ID), t.output.origin, t.Call.name)
-}
-
-// finishOutput stores the remaining output items. It then adds an output.done event to the step's effects,
-// which tells readers that this attempt's output is final.
-func (t *task) finishOutput() error {
-	t.output.once.Do(func() {})
-	w := t.output.writer
-	if w == nil {
-		return nil
-	}
-	done, err := w.Finish()
-	if err != nil {
-		return err
-	}
-	t.effects.Appends = append(t.effects.Appends, managers.Append{Stream: OutputStream(t.run.ID), Expected: event.ExpectAny, Event: done})
-	return nil
-}
-
-// stopOutput drops the items that are not stored yet, and waits for the writer.
-func (t *task) stopOutput() {
-	t.output.once.Do(func() {})
-	if w := t.output.writer; w != nil {
-		w.Close()
-	}
-}
+// Output adds an item, such as a token of a language model, to the output of the step's run. Clients can read
+// the item while the step is still running. The item is encoded as JSON, and may have 256 KiB.
+//
+// Items are sent in the background, and Output waits only if the cluster falls behind. If an item cannot be
+// encoded or stored, the attempt fails even if the step ignores the error. Output is safe for concurrent use.
+func Output(ctx context.Context, item any) error { return attempt.Output(ctx, item) }

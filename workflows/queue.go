@@ -56,7 +56,7 @@ type queueDeclarer interface {
 // declareQueues applies the limits of the program's queues. It skips the queues that the worker may not use, because
 // a shared package may define the queues of other services too.
 func (r *Runner) declareQueues(ctx context.Context, c Cluster) error {
-	if r.defs[0].worker != nil {
+	if r.defs[0].Worker != nil {
 		return nil // an SDK in another language declares its queues itself
 	}
 	queues := r.limitedQueues()
@@ -79,7 +79,7 @@ func (r *Runner) limitedQueues() map[string]*Queue {
 		queues[name.(string)] = q.(*Queue)
 	}
 	for _, d := range r.defs { // the newest version comes last
-		if q := d.options.Queue; q != nil && q.Limits() != (Limits{}) {
+		if q := d.Options.Queue; q != nil && q.Limits() != (Limits{}) {
 			queues[q.Name()] = q
 		}
 	}

@@ -16,13 +16,16 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows/internal/machine"
+	"github.com/edri-io/edri/workflows/internal/replay"
+	"github.com/edri-io/edri/workflows/internal/session"
 )
 
 // Bounds and defaults of a Config.
 const (
 	DefaultCacheSize  = 1000
 	DefaultSteps      = 100
-	DefaultStuckAfter = defaultStuckAfter
+	DefaultStuckAfter = machine.DefaultStuckAfter
 	DefaultGrace      = 5 * time.Second
 )
 
@@ -75,8 +78,8 @@ func (c Config) normalised() (Config, error) {
 // Runner is a worker of workflows: it runs their code and their steps.
 type Runner struct {
 	cfg    Config
-	defs   []*definition // sorted by ascending version
-	worker *worker
+	defs   []*machine.Definition // sorted by ascending version
+	worker *session.Worker
 }
 
 // NewRunner returns a runner for the workflows. They may include several versions of one workflow.
@@ -86,7 +89,7 @@ func NewRunner(cfg Config, workflows ...Defined) (*Runner, error) {
 		return nil, err
 	}
 	warnings.SilenceInProcess(cfg.Silence)
-	r := &Runner{cfg: cfg, worker: newWorker(workerConfig{
+	r := &Runner{cfg: cfg, worker: session.NewWorker(session.Config{
 		Name: cfg.Name, CacheSize: cfg.CacheSize, Steps: cfg.Steps, StuckAfter: cfg.StuckAfter, Grace: cfg.Grace,
 		Log: warnings.Reporter{Logger: cfg.Logger, Silence: cfg.Silence},
 	})}
@@ -95,22 +98,22 @@ func NewRunner(cfg Config, workflows ...Defined) (*Runner, error) {
 	}
 	for _, w := range workflows {
 		d := w.definition()
-		if d.err != nil {
-			return nil, d.err
+		if d.Err != nil {
+			return nil, d.Err
 		}
 		for _, other := range r.defs {
-			if other.name == d.name && other.version == d.version {
-				return nil, event.Errorf(event.CodeInvalid, "workflow %s: version %d is given twice; pass each version to NewRunner once", d.name, d.version)
+			if other.Name == d.Name && other.Version == d.Version {
+				return nil, event.Errorf(event.CodeInvalid, "workflow %s: version %d is given twice; pass each version to NewRunner once", d.Name, d.Version)
 			}
 		}
 		r.defs = append(r.defs, d)
 	}
-	slices.SortStableFunc(r.defs, func(a, b *definition) int { return cmp.Compare(a.version, b.version) })
+	slices.SortStableFunc(r.defs, func(a, b *machine.Definition) int { return cmp.Compare(a.Version, b.Version) })
 	return r, nil
 }
 
 // Stats returns the runner's counts.
-func (r *Runner) Stats() Stats { return r.worker.Stats() }
+func (r *Runner) Stats() session.Stats { return r.worker.Stats() }
 
 // longSilence is how long a worker waits for the cluster's answer before it logs a warning.
 const longSilence = 5 * time.Second
@@ -126,7 +129,7 @@ const longSilence = 5 * time.Second
 // If CheckEnv is set, Run replays the histories in that folder instead, and returns.
 func (r *Runner) Run(ctx context.Context, c Cluster) error {
 	if check := checking.Of(ctx); check != nil {
-		return checkInstead(check, r.defs)
+		return replay.CheckInstead(check, r.defs)
 	}
 	for {
 		epoch, err := r.define(ctx, c)
@@ -139,7 +142,7 @@ func (r *Runner) Run(ctx context.Context, c Cluster) error {
 			continue
 		}
 		if err == nil {
-			err = r.worker.work(ctx, c, epoch, r.defs)
+			err = r.worker.Work(ctx, c, epoch, r.defs)
 		}
 		if event.CodeOf(err) != event.CodeEpochChanged {
 			return err
@@ -165,7 +168,7 @@ func (r *Runner) define(ctx context.Context, c Cluster) (epoch event.Epoch, err 
 		return epoch, err
 	}
 	for _, d := range r.defs {
-		err := r.ask(d, func() error { return c.Define(ctx, d.forCluster()) })
+		err := r.ask(d, func() error { return c.Define(ctx, d.ForCluster()) })
 		if err != nil && event.CodeOf(err) != event.CodeExists { // CodeExists means that a newer version is defined
 			return epoch, err
 		}
@@ -175,13 +178,16 @@ func (r *Runner) define(ctx context.Context, c Cluster) (epoch event.Epoch, err 
 
 // ask makes a call that is needed to register a workflow. The client retries while no node answers, so ask logs a
 // warning if the call takes long.
-func (r *Runner) ask(d *definition, call func() error) error {
+func (r *Runner) ask(d *machine.Definition, call func() error) error {
 	silent := time.AfterFunc(longSilence, func() {
-		r.cfg.Logger.Warn("cluster has not answered yet; the worker goes on asking", "workflow", d.name)
+		r.cfg.Logger.Warn("cluster has not answered yet; the worker goes on asking", "workflow", d.Name)
 	})
 	defer silent.Stop()
 	if err := call(); err != nil {
-		return fmt.Errorf("define workflow %s: %w", d.name, err)
+		return fmt.Errorf("define workflow %s: %w", d.Name, err)
 	}
 	return nil
 }
+
+// Stats count a Runner's work since it was made.
+type Stats = session.Stats

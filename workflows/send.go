@@ -1,177 +1,34 @@
 package workflows
 
 import (
-	"cmp"
 	"time"
 
-	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/internal/format/run"
-	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
-// sendRecord is the data of KindRunStarted, KindSignalSent and KindEventDelayed.
-type sendRecord struct {
-	Seq  uint64    `json:"seq"`
-	Name string    `json:"name,omitempty"`
-	Type string    `json:"type,omitempty"`
-	ID   string    `json:"id,omitempty"`
-	At   time.Time `json:"at,omitzero"`
+// SignalRun sends a signal to the latest run with the ID, exactly once, and waits until it is committed. An
+// error is an *Error, of type ErrorNotFound if there is no such run, and "edri.run_ended" if it has ended.
+func SignalRun(ctx Context, run, name string, in any) error {
+	_, err := machine.AwaitSent(ctx, machine.SendSignal(ctx, run, name, in))
+	return err
 }
 
-func sendSignal(ctx Context, id, name string, in any) *op {
-	return send(ctx, KindSignalSent, func(o *op, c *run.Send, r *sendRecord) error {
-		input, err := ctx.s.m.encodeSent("input of signal "+name, in, lossless.OwnType)
-		o.m.identify(o, input, KindSignalSent, name, id)
-		c.Run, c.Signal, r.ID, r.Name = id, &Signal{Name: name, Input: input}, id, name
-		return cmp.Or(err, run.CheckRunID(id), checkName("signal", name))
-	})
+// Spawn starts a run from a workflow's code, as SpawnNamed does.
+func (f *Function[In, Out]) Spawn(ctx Context, in In, options ...StartOptions) (RunID, error) {
+	return SpawnNamed(ctx, f.def.Name, in, append(options, StartOptions{})[0])
 }
 
-// sendStart starts an operation that spawns a run. If options.ID is empty, it sets the default ID there.
-func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op {
-	m := ctx.s.m
-	return send(ctx, KindRunStarted, func(o *op, c *run.Send, r *sendRecord) error {
-		chosenID := options.ID
-		options.ID = cmp.Or(options.ID, m.lastingIDOf(KindRunStarted, c.Seq))
-		start, err := newStart(workflow, in, *options)
-		m.identify(o, start.Input, KindRunStarted, workflow, chosenID)
-		c.Start, r.ID, r.Type = &start, start.ID, workflow
-		if err != nil {
-			return run.Refusal(err)
-		}
-		if err := start.CheckPassSignal(); err != nil {
-			return run.Refusal(err)
-		}
-		start.SameWorkflow = start.Conflict == ConflictUse && m.rules() >= replayrules.Defaults07
-		m.mustArrive("input of workflow "+workflow, in, lossless.OwnType)
-		if s := start.Signal; s != nil {
-			m.signalMustArrive(s)
-			err = checkName("signal", s.Name)
-		}
-		err = cmp.Or(err, m.inheritMemo(&start))
-		return cmp.Or(err, run.CheckStart(&start))
-	})
+// SpawnNamed starts a run, exactly once, and waits until its start is committed. Unlike a child, the run is
+// independent: nothing that happens to either run reaches the other. It inherits only the correlation, the
+// priority and Options.Inherit. With ConflictUse and a Signal, a run that is under way gets the signal. An error is an *Error.
+func SpawnNamed(ctx Context, workflow string, in any, options StartOptions) (RunID, error) {
+	number, err := machine.AwaitSent(ctx, machine.SendStart(ctx, workflow, in, &options))
+	return RunID{ID: options.ID, Number: number}, err
 }
 
-func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
-	m := ctx.s.m
-	return send(ctx, KindEventDelayed, func(o *op, c *run.Send, r *sendRecord) error {
-		var effects managers.Effects
-		effects.EmitAt(at, stream, typ, m.eventData(typ, data))
-		c.Later, r.Type = &effects.Appends[0], typ
-		e := &c.Later.Event
-		// Leave the time out of the hash for the event's id, because code that runs again after a restore
-		// reads a later time.
-		if e.DataContentType == "application/json" {
-			m.identify(o, e.Data, KindEventDelayed, typ, stream)
-		} else {
-			m.identify(o, nil, KindEventDelayed, typ, stream, string(e.Data))
-		}
-		e.ID, e.Source = m.effectIDs(o).event("later"), run.SourceOf(m.def.name)
-		if m.run.Correlation != "" {
-			e.Extensions = map[string]event.Value{event.AttrCorrelation: event.String(m.run.Correlation)}
-		}
-		if year := at.UTC().Year(); year < 1970 || year > 2199 {
-			return run.Invalid("time of event %s: %v is not within 1970 and 2199", typ, at)
-		}
-		r.At = at.UTC()
-		if len(e.Data) > run.MaxPayload {
-			return run.TooLarge("data of event "+typ, len(e.Data), run.MaxPayload)
-		}
-		stream = cmp.Or(stream, e.Source)
-		if err := cmp.Or(effects.Err(), e.Validate(), event.CheckStream("stream", stream), event.CheckUnreserved(stream, typ)); err != nil {
-			return run.Refusal(err)
-		}
-		return nil
-	})
-}
-
-func checkName(what, name string) error {
-	if err := event.CheckName(what, name); err != nil {
-		return run.Refusal(err)
-	}
-	return nil
-}
-
-// send starts an operation for a Send command. The describe callback fills in the command and its history record.
-func send(ctx Context, kind string, describe func(*op, *run.Send, *sendRecord) error) *op {
-	m := ctx.s.m
-	m.enterChanging()
-	o := m.open(ctx.s, opSend, "")
-	if !o.done {
-		c, r := run.Send{Seq: o.seq}, sendRecord{Seq: o.seq}
-		if err := describe(o, &c, &r); err != nil && !m.replay.recorded(kind, o.seq) {
-			o.resolve(nil, err)
-		} else {
-			m.emitOpen(o, kind, run.MustMarshal(r), c)
-		}
-	}
-	return o
-}
-
-// awaitSent waits for the cluster's answer to a Send command. It returns the number of the run that was
-// started or signaled.
-func awaitSent(ctx Context, o *op) (uint64, error) {
-	// A cancel does not end the wait. The cluster answers in the commit that executes the command, and the
-	// answer says whether the command took effect.
-	if !o.done {
-		ctx.s.m.co.current.park(func() bool { return o.done })
-	}
-	number, _ := o.value.(uint64)
-	return number, o.err
-}
-
-func (m *machine) applySent(in input, a answered) {
-	switch o := m.find(in, a.Seq, opSend); {
-	case o == nil:
-	case a.Error != nil:
-		o.resolve(nil, a.Error)
-	default:
-		o.value = a.Run
-		o.resolve(nil, nil)
-	}
-}
-
-// StartOptions say how a run is started. The zero StartOptions are the defaults.
-type StartOptions struct {
-	// ID names the run. By default, a new ID is generated. If you set ID and ReuseNever, you can safely repeat a start
-	// that got no answer. The error code "exists" then means that the run was started before.
-	ID    string
-	Reuse ReusePolicy // whether the ID of an ended run may be used again
-	// Conflict says what happens if a run with this ID is in progress.
-	Conflict ConflictPolicy
-	// Delay is how long the run waits before its code is called.
-	Delay time.Duration
-	// Timeout is how long the run may take before it fails, not counting Delay; 0: no limit.
-	Timeout    time.Duration
-	Attributes map[string]any // searchable values, which the workflow must declare
-	Memo       any            // encoded as JSON; at most 32 KiB
-	// Correlation is the correlation id in each event of the run and of its effects. The default is the run's ID.
-	Correlation string
-	// Signal is the first signal of the new run. If the start uses an existing run, that run gets it.
-	// SignalOf.Message makes a Signal.
-	Signal *Signal
-	// Priority applies when the run, its steps or its children wait in a queue. It is 1 (highest) to 5, and 0 means 3.
-	Priority int
-	// Cause says why the run starts, and decides its effect ids; see Start.Cause. By default, the cause of
-	// a spawned run is the call that spawns it.
-	Cause string
-	// PassSignal gives Signal to the next run even if the existing run is canceled or times out. See Start.PassSignal.
-	PassSignal bool
-}
-
-// newStart builds the Start for a run that is not a child.
-func newStart(workflow string, in any, with StartOptions) (s Start, err error) {
-	s = Start{
-		ID: with.ID, Type: workflow, Reuse: with.Reuse, Conflict: with.Conflict, Delay: with.Delay, Timeout: with.Timeout,
-		Attributes: with.Attributes, Correlation: with.Correlation, Signal: with.Signal, Priority: with.Priority, Cause: with.Cause,
-		PassSignal: with.PassSignal,
-	}
-	s.Input, err = encodeOutside("input of workflow "+workflow, in)
-	if err == nil && with.Memo != nil {
-		s.Memo, err = encodeOutside("memo of workflow "+workflow, with.Memo)
-	}
-	return s, err
+// EmitAt makes the cluster append an event at the given time, exactly once, even if the run has ended by then. It
+// waits until the cluster has accepted the event. data is as in managers.Effects.Emit. An error is an *Error.
+func EmitAt(ctx Context, at time.Time, stream, typ string, data any) error {
+	_, err := machine.AwaitSent(ctx, machine.SendLater(ctx, at, stream, typ, data))
+	return err
 }

@@ -1,188 +1,92 @@
 package workflows
 
 import (
-	"errors"
-	"slices"
+	"context"
 	"time"
 
-	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/run"
-	"github.com/edri-io/edri/internal/format/run/unfinished"
-	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
-// channel receives the signals with one name.
-type channel[T any] struct {
-	m    *machine
-	name string
-}
+// SignalOf declares a signal's name and input type. The workflow's code and the senders share it.
+type SignalOf[In any] struct{ name string }
 
-// openChannel implements workflows.Signals.
-func openChannel[T any](ctx Context, name string) channel[T] {
-	ctx.s.m.enter()
-	return channel[T]{ctx.s.m, name}
-}
+// NewSignal declares a signal with the given name.
+func NewSignal[In any](name string) SignalOf[In] { return SignalOf[In]{name} }
 
-func (c channel[T]) index() int {
-	return slices.IndexFunc(c.m.signals(), func(s run.SignalReceived) bool { return s.Name == c.name })
-}
-
-func (c channel[T]) ready() bool {
-	i := c.index()
-	return 0 <= i && i < c.m.timely()
-}
-
-// maxAwaitedSignals limits the number of names in Advance.Signals.
-const maxAwaitedSignals = 20
-
-// awaitedSignals returns the sorted names of the signals that the workflow's code waits for.
-func (m *machine) awaitedSignals() []string {
-	if m.code != nil {
-		return m.code.awaits
+// Send sends the signal, once, to the latest run with the ID.
+func (s SignalOf[In]) Send(ctx context.Context, c Client, run string, in In) error {
+	message, err := s.Message(in)
+	if err != nil {
+		return err
 	}
-	var names []string
-	for _, co := range m.co.list {
-		names = append(names, co.signals...)
-	}
-	return shownSignals(names)
+	return c.SignalRun(ctx, RunID{ID: run}, message)
 }
 
-// maxUnreadNames limits the number of names in Advance.Unread.
-const maxUnreadNames = 100
-
-// unreadByName counts the signals that the workflow's code has not received.
-func (m *machine) unreadByName() (counts []run.SignalCount) {
-	for _, s := range m.unread {
-		if i := slices.IndexFunc(counts, func(c run.SignalCount) bool { return c.Name == s.Name }); i >= 0 {
-			counts[i].Count++
-		} else if len(counts) < maxUnreadNames {
-			counts = append(counts, run.SignalCount{Name: s.Name, Count: 1})
-		}
-	}
-	return counts
+// SendTo sends the signal from a workflow's code to the latest run with the ID, as SignalRun does.
+func (s SignalOf[In]) SendTo(ctx Context, run string, in In) error {
+	return SignalRun(ctx, run, s.name, in)
 }
 
-// shownSignals prepares names for Advance.Signals. It sorts them in place, removes duplicates and applies
-// maxAwaitedSignals.
-func shownSignals(names []string) []string {
-	// Drop invalid names, because no such signal can arrive.
-	names = slices.DeleteFunc(names, func(name string) bool { return event.CheckName("signal", name) != nil })
-	slices.Sort(names)
-	names = slices.Compact(names)
-	return names[:min(len(names), maxAwaitedSignals)]
+// Message returns the signal with its input, for StartOptions and for commits. If the input loses data, the call
+// that sends the signal refuses it.
+func (s SignalOf[In]) Message(in In) (Signal, error) {
+	what := "input of signal " + s.name
+	input, err := machine.EncodeOutside(what, in)
+	if err != nil {
+		return Signal{Name: s.name}, err
+	}
+	err = refuseOutside(what, lossless.Remember(input, what, in, lossless.ReaderOf[In]()))
+	if err != nil && !machine.LogLossInWorkflow(err) {
+		return Signal{Name: s.name}, err
+	}
+	return Signal{Name: s.name, Input: input}, nil
 }
 
-// Receive implements workflows.Channel.Receive.
-func (c channel[T]) Receive(ctx Context) (T, error) {
-	s := ctx.s
-	co := c.m.enterChanging()
-	if !c.ready() {
-		co.signals = []string{c.name}
-		co.park(func() bool { return s.isOver() || c.ready() })
-		co.signals = nil
-	}
-	if !c.ready() {
-		var none T
-		return none, s.err
-	}
-	value, _, err := c.take()
-	return value, err
+// Receive waits for the signal in the workflow's code, like Channel.Receive.
+func (s SignalOf[In]) Receive(ctx Context) (In, error) { return s.Channel(ctx).Receive(ctx) }
+
+// ReceiveFor waits for the signal until d has passed, like Channel.ReceiveFor.
+func (s SignalOf[In]) ReceiveFor(ctx Context, d time.Duration) (in In, ok bool, err error) {
+	return s.Channel(ctx).ReceiveFor(ctx, d)
 }
 
-// TryReceive implements workflows.Channel.TryReceive.
-func (c channel[T]) TryReceive() (value T, ok bool, err error) {
-	c.m.enterChanging()
-	return c.take()
+// Channel returns the channel of the signal, which First and All can wait for too.
+func (s SignalOf[In]) Channel(ctx Context) Channel[In] { return Signals[In](ctx, s.name) }
+
+// Channel receives the signals with one name. Signals are kept in order until the workflow's code receives
+// them. After ContinueAsNew, the new run gets the unreceived signals.
+type Channel[T any] struct{ c machine.Channel[T] }
+
+// Signals returns the channel of the signals of a name, whose input is decoded into T.
+func Signals[T any](ctx Context, name string) Channel[T] {
+	return Channel[T]{machine.OpenChannel[T](ctx, name)}
 }
 
-// ReceiveFor implements workflows.Channel.ReceiveFor.
-func (c channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, err error) {
-	c.m.enterChanging()
-	if !c.ready() {
-		timer := c.m.setTimer(ctx.s, d)
-		if _, err := awaitFirstN(ctx, 1, c.Waitable(), timer.Waitable()); err != nil {
-			return value, false, err
-		}
-		if !c.ready() { // the timer has fired, or is canceled with ctx
-			return value, false, timer.err
-		}
-		c.m.cancelTimer(timer)
-	}
-	return c.take()
+func (c Channel[T]) waitable() machine.Waitable { return c.c.Waitable() }
+
+// Receive waits for a signal. It returns an *Error if ctx is canceled, or if the signal's input cannot be decoded into
+// T (ErrorInvalid). Such a signal still counts as received, so the workflow's code can continue with the next one.
+//
+// If the workflow's function returns that decoding error, the run does not fail: a bad signal must
+// not end a run. The run is paused until the code is fixed or the run is reset. To fail the run,
+// return a different error. To accept any JSON, use a channel of json.RawMessage.
+func (c Channel[T]) Receive(ctx Context) (T, error) {
+	return c.c.Receive(ctx)
 }
 
-// Len implements workflows.Channel.Len.
-func (c channel[T]) Len() int {
-	co := c.m.enter()
-	signals := c.m.signals()
-	if co.poll { // a condition of Await must not yet see signals that came after a timer
-		signals = signals[:c.m.timely()]
-	}
-	n := 0
-	for _, s := range signals {
-		if s.Name == c.name {
-			n++
-		}
-	}
-	return n
+// TryReceive receives a signal without waiting; ok reports whether there was one.
+func (c Channel[T]) TryReceive(Context) (value T, ok bool, err error) {
+	return c.c.TryReceive()
 }
 
-func (c channel[T]) take() (value T, ok bool, err error) {
-	i := c.index()
-	if i < 0 {
-		return value, false, nil
-	}
-	signal := c.m.unread[i]
-	if c.m.code == nil { // code in another language has no coroutines here
-		c.m.co.current.lastSignal = c.name
-	}
-	if late := i - c.m.timely(); late >= 0 {
-		c.m.arrivals.late = slices.Delete(c.m.arrivals.late, late, late+1)
-	}
-	c.m.unread = slices.Delete(c.m.unread, i, i+1)
-	c.m.taken.take(c.name)
-	if err := decode(signal.Input, &value); err != nil {
-		made := c.m.cannotDecode(foreign.OfSignal, "input of signal "+c.name, err)
-		run.NotesOf(made).Signal = c.name
-		return value, true, made
-	}
-	return value, true, nil
+// ReceiveFor waits up to d for a signal, with a durable timer; ok reports whether one arrived. It
+// returns the errors of Receive and of the timer. A signal that came after the timer had fired stays in the channel.
+func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, err error) {
+	return c.c.ReceiveFor(ctx, d)
 }
 
-const reasonSignal = "invalid signal"
-
-// signalDetails is the Block.Details for a signal that the workflow's code could not decode.
-type signalDetails struct {
-	Reason string `json:"reason"`
-	Signal string `json:"signal"`
+// Len returns how many signals are waiting.
+func (c Channel[T]) Len() int {
+	return c.c.Len()
 }
-
-// pauseBySignal pauses the run if the workflow's function fails because it could not decode a signal. It
-// does nothing in a replay, because a run of an older release may have ended that way.
-func (m *machine) pauseBySignal(err error) {
-	e := (*Error)(nil)
-	if errors.As(err, &e) && run.NotesOf(e).Signal != "" && !m.replay.expects() {
-		m.fail(&fault{reason: reasonSignal, details: signalDetails{e.Message, run.NotesOf(e).Signal}, err: e})
-	}
-}
-
-// noteLateReceiver is called when a coroutine succeeds. If the coroutine has received a signal and lost a race, the
-// workflow's code may never see the signal.
-func (m *machine) noteLateReceiver(o *op) {
-	if name := m.co.current.lastSignal; name != "" && o.lostRace {
-		o.unreadSignal = name
-		m.unfinished.lateReceivers = append(m.unfinished.lateReceivers, o)
-	}
-}
-
-// reportLostSignals lists the signals of late receivers whose results the workflow's code has not read.
-func (u *unfinishedWork) reportLostSignals(report *unfinishedWork) {
-	for _, o := range u.lateReceivers {
-		if o.lostRace && o.unreadSignal != "" {
-			report.add(unfinished.SignalLostInRace, o.unreadSignal, 1)
-		}
-	}
-}
-
-// Waitable returns the channel in the form that FirstN and All take.
-func (c channel[T]) Waitable() waitable { return waitable{signals: channel[struct{}](c)} }

@@ -1,243 +1,100 @@
 package workflows
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
-	"time"
+	"reflect"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/workflows/internal/attempt"
+	"github.com/edri-io/edri/workflows/internal/machine"
 )
+
+// Step is a Go function that a workflow calls to do its work. Unlike workflow code, it may do
+// anything, and its result is recorded.
+//
+// It runs at least once: if a worker is lost before the result was committed, it runs again. Use EffectID to
+// deduplicate its effects outside the cluster.
+//
+// With one attempt (Retry.Attempts 1) it runs at most once. Its start is committed before it runs. If the worker is
+// lost then, it fails with ErrorUnknown. A worker that stops gracefully either runs the step or leaves it to the
+// next worker.
+type Step[In, Out any] struct{ spec *machine.Step }
 
 // StepOptions are a step's policies. A timeout of 0 means no limit.
-type StepOptions struct {
-	Retry Retry // the retry policy: the number of attempts and the backoff
-	// ScheduleToStart is how long an attempt may wait until its worker has room to run it (see Config.Steps).
-	ScheduleToStart time.Duration
-	// StartToClose is how long an attempt may run. Its context ends then.
-	StartToClose time.Duration
-	// ScheduleToClose is how long all attempts may take together, including the waits for retries, in a
-	// queue, and for room on a worker.
-	ScheduleToClose time.Duration
-	// Heartbeat is the longest time allowed between calls of the function Heartbeat. Heartbeat
-	// details are kept even without this timeout.
-	Heartbeat time.Duration
-	// Queue makes each attempt wait until this queue permits it. Key is the step's key for the queue's
-	// per-key limits. Priority is 1 (highest) to 5, and 0 means the run's priority.
-	Queue    *Queue
-	Key      string
-	Priority int
-	// RecordInput keeps the input in the history, for people to read. By default only its digest is kept.
-	RecordInput bool
-}
+type StepOptions = machine.StepOptions
 
-// stepSpec is a Step without its type parameters.
-type stepSpec struct {
-	name    string
-	options StepOptions
-	// namedRetry is the retry policy as the last call of With has named it, or nil; see step_stored.go.
-	namedRetry *Retry
-	// call runs the step's Go function. It is nil if the function is in another language.
-	call func(ctx context.Context, input json.RawMessage) (json.RawMessage, error)
-	// check returns an error if the workflow's code cannot decode a result.
-	check func(result json.RawMessage) error
-	err   error // set if the arguments of NewStep were invalid
-}
-
-// stepCall is one call of a step: the step's definition and its input.
-type stepCall struct {
-	*stepSpec
-	input  json.RawMessage
-	remote *remoteInput // the input's digest, if the input itself stays in an SDK
-}
-
-// once reports whether the step runs at most once.
-func (s *stepSpec) once() bool { return s.options.Retry.Attempts == 1 }
-
-// begin starts an attempt of a step, or first makes the step wait in its queue if it has a queue. The step
-// must not be counted in m.underway.
-func (m *machine) begin(o *op) {
-	switch {
-	case m.hold(o):
-	case m.needsPermit(o):
-		m.askPermit(o)
-	default:
-		m.proceed(o)
+// NewStep returns a step that runs f. The name identifies the step in histories.
+func NewStep[In, Out any](name string, f func(context.Context, In) (Out, error), options ...StepOptions) Step[In, Out] {
+	s := &machine.Step{Name: name}
+	if len(options) > 0 {
+		s.Options = options[0]
 	}
-}
-
-// proceed starts an attempt of a step without waiting in the step's queue.
-func (m *machine) proceed(o *op) {
-	o.lost = false
-	m.followUnrecordedStart(o)
-	if o.step.once() {
-		m.emitStarted(o)
+	s.Err = event.CheckName("step", name)
+	if f == nil {
+		s.Err = event.Errorf(event.CodeInvalid, "step %s: has no function", name)
 	}
-	o.ask()
-}
-
-// startTotalTimeout starts the step's ScheduleToClose timeout, which covers all attempts.
-func (o *op) startTotalTimeout() {
-	if o.step.options.ScheduleToClose > 0 {
-		o.asked = o.m.time()
-	}
-}
-
-// emitStarted records the start of an at-most-once step.
-func (m *machine) emitStarted(o *op) {
-	m.emitOpen(o, KindStepStarted, o.stepData(&run.StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
-	o.lost = m.begunBefore(o) || o.opened.at != 0
-}
-
-func (m *machine) applyStep(in input, r run.StepRecord) {
-	o := m.find(in, r.Seq, opStep)
-	if m.halt != nil {
-		return
-	}
-	if o == nil || o.name != r.Name && !m.isSameWork(o, in.at) {
-		asked, id := "", []byte(nil)
-		if o != nil {
-			asked, id = o.asking(), o.identity()
+	s.Func = func(ctx context.Context, input json.RawMessage) (json.RawMessage, error) {
+		var in In
+		if err := machine.Decode(input, &in); err != nil {
+			return nil, machine.Undecodable("input of step "+name, err)
 		}
-		if in.data == nil {
-			in.data = run.AppendStep(nil, &r)
+		out, err := f(ctx, in)
+		if err != nil {
+			return nil, err
 		}
-		m.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, asked, id)
-		return
+		return attempt.EncodeResult(ctx, "result of step "+name, out, lossless.ReaderOf[Out]())
 	}
-	if o.state == opQueued {
-		m.beginFirst(o) // a worker with a different maxSteps started the step earlier
+	s.Check = func(result json.RawMessage) error {
+		var out Out
+		if err := machine.Decode(result, &out); err != nil {
+			return machine.Undecodable("result of step "+name, err)
+		}
+		return nil
 	}
-	o.applySuspicion(in.kind, &r)
-	o.attempt = r.Attempt
-	o.inDoubt = o.inDoubt || hidesOutcome(r.Error)
-	o.replayed = in.at != 0
-	m.replay.matched = max(m.replay.matched, o.seq)
-	if r.Input != nil {
-		o.inputRecorded = bytes.Equal(r.Input, o.step.input)
-	}
-	if r.Heartbeat != nil && (in.at == 0 || in.at >= m.inputs.protection.renewed[o.seq]) {
-		o.heartbeat = r.Heartbeat
-	}
-	o.claims = o.claims && in.kind == KindStepHeartbeat
-	switch {
-	case in.kind == KindStepHeartbeat:
-	case in.kind == KindStepCompleted:
-		o.resolve(r.Result, nil)
-	case r.RetryIn != "":
-		o.leaveAsked(opBackoff)
-	case r.Blocks, m.replay.undone[in.at] != 0:
-		o.block(r.Error)
-	case r.Error == nil:
-		o.resolve(nil, &Error{Type: run.Anonymous})
-	default:
-		m.noteOversize(o, r.Error)
-		o.resolve(nil, r.Error)
-	}
+	return Step[In, Out]{s}
 }
 
-// applyWorkerLost handles the news that the run's worker is gone. It ends the attempt of each step that was
-// under way. See also task_crash_suspects.go.
-func (m *machine) applyWorkerLost(in input) {
-	for _, o := range m.openSteps() {
-		if o.state != opAsked {
-			continue
-		}
-		m.followLostAttempt(o)
-		retry := &o.step.options.Retry
-		lost := workerLost(o.name)
-		undone := m.replay.undone[in.at] != 0
-		m.dropPermit(o)
-		unbegun := o.step.once() && m.call.begins
-		o.inDoubt = o.inDoubt || !unbegun
-		switch {
-		case unbegun:
-			// The lost worker cannot have run this step. The workflow's code asks for it only now, and its
-			// start must be committed first.
-		case undone && retry.Attempts > 0 && o.attempt >= retry.Attempts:
-			o.restartsBy = m.replay.undone[in.at]
-			o.block(lost)
-		case o.step.once():
-			o.resolve(nil, outcomeUnknown(o.name))
-		case retry.Attempts == 0 || o.attempt < retry.Attempts:
-			o.attempt++
-			o.suspicion.lose()
-			if !o.canceled && m.needsPermit(o) {
-				m.underway--
-				m.askPermit(o)
-			} else {
-				m.todo = append(m.todo, o)
-			}
-		case retry.Exhausted == Pause && !o.canceled:
-			o.block(lost)
-			m.blocks = append(m.blocks, stepBlocked{o.seq, o.name, lost})
-		default:
-			o.resolve(nil, lost)
+// Do runs the step and waits for its result. An error is an *Error.
+func (s Step[In, Out]) Do(ctx Context, in In) (Out, error) {
+	return machine.Wait[Out](ctx, machine.StartStep(ctx, s.spec, in, lossless.ReaderOf[In]()))
+}
+
+// Start starts the step without waiting for it. If ctx is canceled, the context of the step's function is
+// canceled too. The result is still whatever the function returns. After a timeout of WithHardTimeout, the
+// function has one second to return. Then the step fails as canceled, and may still take effect.
+func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
+	return &Future[Out]{machine.StartStep(ctx, s.spec, in, lossless.ReaderOf[In]())}
+}
+
+// With returns the same step with other options. It keeps each option that is zero in options, also within Retry. To
+// remove options, call With(StepOptions{}) first, which removes them all.
+func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
+	spec := *s.spec
+	spec.NamedRetry = new(options.Retry)
+	if !reflect.ValueOf(options).IsZero() {
+		keepUnset(reflect.ValueOf(&options).Elem(), reflect.ValueOf(s.spec.Options))
+	}
+	spec.Options = options
+	return Step[In, Out]{&spec}
+}
+
+// WithKey returns the same step with another key for the per-key limits of its queue.
+func (s Step[In, Out]) WithKey(key string) Step[In, Out] {
+	spec := *s.spec
+	spec.Options.Key = key
+	return Step[In, Out]{&spec}
+}
+
+// keepUnset gives the zero fields of a struct the values that they have in old.
+func keepUnset(given, old reflect.Value) {
+	for i := range given.NumField() {
+		switch field := given.Field(i); {
+		case field.Kind() == reflect.Struct:
+			keepUnset(field, old.Field(i))
+		case field.IsZero():
+			field.Set(old.Field(i))
 		}
 	}
 }
-
-func outcomeUnknown(step string) *Error {
-	return &Error{
-		Type: ErrorUnknown, Final: true,
-		Message: fmt.Sprintf("step %s began, and its worker is gone: whether it took effect is not known", step),
-	}
-}
-
-// applyRetry restarts the blocked steps from their first attempt.
-func (m *machine) applyRetry() {
-	for _, o := range m.openSteps() {
-		if o.state == opBlocked && !o.awaitsRetry() && !o.restartsLater() {
-			o.attempt = 1
-			o.suspicion = suspicion{losses: o.suspicion.losses}
-			o.startTotalTimeout()
-			m.begin(o)
-		}
-	}
-}
-
-// stepBlocked describes, in Block.Details, a step that has no attempts left.
-type stepBlocked struct {
-	Seq   uint64 `json:"seq"`
-	Name  string `json:"name"`
-	Error *Error `json:"error"`
-}
-
-const reasonStepFailed = "step failed"
-
-// startStep implements workflows.Step.Start.
-func startStep(ctx Context, spec *stepSpec, in any, reader lossless.Reader) *op {
-	m := ctx.s.m
-	m.enterChanging()
-	o := m.open(ctx.s, opStep, spec.name)
-	if o.done {
-		return o
-	}
-	call, err := m.newStepCall(o, spec, in, reader)
-	if spec.err != nil {
-		err = run.Refusal(spec.err)
-	}
-	if err == nil {
-		err = spec.options.checkQueue()
-	}
-	if err != nil {
-		if o.state != opQueued {
-			o.state = opBlocked // so that o.resolve does not decrement m.underway
-		}
-		o.resolve(nil, err)
-		return o
-	}
-	o.step = call
-	m.queueOrBegin(o)
-	return o
-}
-
-// The names of a step's timeouts, as they appear in the details of an ErrorTimeout.
-const (
-	timeoutScheduleToStart = "schedule_to_start"
-	timeoutStartToClose    = "start_to_close"
-	timeoutScheduleToClose = "schedule_to_close"
-	timeoutHeartbeat       = "heartbeat"
-)

@@ -19,7 +19,7 @@ func TestWithKeepsTheOptionsThatItDoesNotName(t *testing.T) {
 		"an empty key":   {pay.WithKey(""), StepOptions{Retry: Retry{Attempts: 3}, Queue: queue}},
 		"no options yet": {pay.With(StepOptions{}).With(StepOptions{StartToClose: 1}), StepOptions{StartToClose: 1}},
 	} {
-		if got := c.step.spec.options; !reflect.DeepEqual(got, c.want) {
+		if got := c.step.spec.Options; !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}

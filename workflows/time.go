@@ -1,77 +1,27 @@
 package workflows
 
 import (
-	"math/rand/v2"
 	"time"
 
-	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
-// Now implements workflows.Now.
-func Now(ctx Context) time.Time {
-	ctx.s.m.enter()
-	return ctx.s.m.time()
-}
+// Now returns the run's time, which is the cluster's time when the workflow's code was last called. It does
+// not change until the code waits, never goes backward, and is the same on each replay.
+func Now(ctx Context) time.Time { return machine.Now(ctx) }
 
-func (m *machine) setTimer(s *scope, d time.Duration) *op {
-	o := m.open(s, opTimer, "")
-	if o.done {
-		return o
+// Sleep waits for d. The timer survives crashes and needs no worker. Sleep returns an error if ctx
+// is canceled, or if d is more than 100 years (ErrorInvalid).
+func Sleep(ctx Context, d time.Duration) error {
+	if d <= 0 {
+		return ctx.Err()
 	}
-	if d > run.MaxTimer && !m.replay.recorded(KindTimerSet, o.seq) {
-		o.resolve(nil, run.Invalid("a timer of %v is longer than 100 years", d))
-		return o
-	}
-	d = min(max(0, d), run.MaxTimer)
-	m.emitOpen(o, KindTimerSet, run.AppendTimer(nil, o.seq, d), run.SetTimer{Seq: o.seq, After: d})
-	return o
+	_, err := machine.Wait[struct{}](ctx, machine.StartTimer(ctx, d))
+	return err
 }
 
-// cancelTimer ends a timer that is still open.
-func (m *machine) cancelTimer(o *op) {
-	if !o.done {
-		o.cancel(run.Cancellation("by the workflow's code"))
-	}
-}
-
-// Random implements workflows.Random.
-func Random(ctx Context) *rand.Rand {
-	ctx.s.m.enterChanging() // drawing a number changes the run's state
-	return ctx.s.m.seed()
-}
-
-// RunInfo describes the current run.
-type RunInfo struct {
-	ID      string
-	Type    string
-	Version uint32
-	Parent  string // the parent run as ID/number; empty if there is none
-	Memo    []byte // the metadata that the run was started with, as JSON
-	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues. Otherwise it is
-	// zero. If the schedule makes up for past times (a backfill), it is the past time that the run stands for.
-	ScheduledFor time.Time
-	// Position is the position of the first event of the run's history: no event that the run
-	// causes is before it. See Match.After.
-	Position event.Position
-	// Events is the number of events in the history. A long-lived run must call ContinueAsNew
-	// before it reaches 50,000.
-	Events int
-}
-
-// Info implements workflows.Info.
-func Info(ctx Context) RunInfo {
-	m := ctx.s.m
-	m.enter()
-	return RunInfo{
-		ID: m.run.ID, Type: m.begun.Type, Version: m.run.Version, Parent: m.begun.Parent, Memo: m.begun.Memo,
-		ScheduledFor: m.begun.ScheduledFor, Position: m.position, Events: m.events,
-	}
-}
-
-// startTimer implements workflows.After.
-func startTimer(ctx Context, d time.Duration) *op {
-	m := ctx.s.m
-	m.enterChanging()
-	return m.setTimer(ctx.s, d)
+// After returns a future that is ready when d has passed. The timer survives crashes. If d is more
+// than 100 years, the future is ready at once, with an error of type ErrorInvalid.
+func After(ctx Context, d time.Duration) *Future[struct{}] {
+	return &Future[struct{}]{machine.StartTimer(ctx, d)}
 }

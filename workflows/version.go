@@ -1,84 +1,22 @@
 package workflows
 
-import (
-	"fmt"
+import "github.com/edri-io/edri/workflows/internal/machine"
 
-	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/internal/format/run"
-)
-
-// Version implements workflows.Version.
+// Version lets you change a workflow's code while runs are in progress. It returns the number of the branch
+// that this run takes at the named change:
+//
+//   - highest, if the run reaches this point for the first time
+//   - the recorded version, in a replay
+//   - lowest, if the run passed this point before the code had this call. A run whose next step is
+//     under way has passed it.
+//
+// The workflow's code must keep a branch for each version in the range [lowest, highest]:
+//
+//	if workflows.Version(ctx, "check address", 0, 1) >= 1 {
+//		… // only runs that have not passed here
+//	}
+//
+// The result for one change is the same for the whole run.
 func Version(ctx Context, change string, lowest, highest int) int {
-	m := ctx.s.m
-	m.enterChanging()
-	version := m.version(change, lowest, highest)
-	m.checkVersion(change, version, lowest, highest)
-	return version
-}
-
-// checkVersion stops the workflow's code, which pauses the run, if the code has no branch for the run's
-// version of a change.
-func (m *machine) checkVersion(change string, version, lowest, highest int) {
-	if version < lowest || version > highest {
-		d := &Divergence{Revision: m.replay.seen, Recorded: fmt.Sprintf("version %d of change %q", version, change),
-			Asked: fmt.Sprintf("versions %d to %d", lowest, highest)}
-		m.fail(&fault{reason: reasonDivergence, details: d, err: d})
-	}
-}
-
-// version implements Version. This package also uses it for changes of its own behaviour, whose names begin with
-// "edri.".
-func (m *machine) version(change string, lowest, highest int) int {
-	version, known := m.versions[change]
-	if !known {
-		version = m.mark(change, lowest, highest)
-		if m.versions == nil {
-			m.versions = make(map[string]int)
-		}
-		m.versions[change] = version
-	}
-	return version
-}
-
-// adopts reports whether the run uses the new behaviour for a change in this package. It may record that choice in the
-// history, as Version does. So call it only at a point where the old and the new behaviour differ.
-func (m *machine) adopts(change string) bool {
-	// A run with such rules keeps the old behavior, and records no version.
-	if m.run.Rules < replayrules.Adopts && !m.replay.expects() {
-		return m.versions[change] == 1
-	}
-	return m.version(change, 0, 1) == 1
-}
-
-func (m *machine) mark(change string, lowest, highest int) int {
-	r := &m.replay
-	if r.expects() || m.hasPassed() {
-		if len(r.expected) == 0 || r.expected[0].kind != KindVersionMarked {
-			return lowest
-		}
-		var was run.VersionRecord
-		if decode(r.expected[0].data, &was) != nil || was.Change != change {
-			return lowest
-		}
-		m.events++
-		r.expected = r.expected[1:]
-		return was.Version
-	}
-	m.emit(KindVersionMarked, run.MustMarshal(run.VersionRecord{Change: change, Version: highest}), nil)
-	return highest
-}
-
-// Upsert implements workflows.Upsert.
-func Upsert(ctx Context, attributes map[string]any) {
-	m := ctx.s.m
-	m.enterChanging()
-	data, err := run.Encode("attributes", attributes)
-	m.co.leaveIfAbandoned()
-	if err == nil && !m.replay.expects() { // skip the check in a replay: older runs may have invalid strings
-		err = run.CheckAttributes(attributes)
-	}
-	if err != nil {
-		panic(err) // searches would miss the run, and callers would ignore a returned error
-	}
-	m.emit(KindAttributesSet, data, run.SetAttributes{Attributes: attributes})
+	return machine.Version(ctx, change, lowest, highest)
 }

@@ -1,0 +1,35 @@
+package attempt
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/edri-io/edri/managers"
+)
+
+type contextKey struct{}
+
+// attemptOf returns the attempt that ctx belongs to.
+func attemptOf(ctx context.Context) *attempt {
+	t, ok := ctx.Value(contextKey{}).(*attempt)
+	if !ok {
+		panic("workflows: the context is not that of a step's function")
+	}
+	return t
+}
+
+// Effects implements workflows.Effects.
+func Effects(ctx context.Context) *managers.Effects { return &attemptOf(ctx).effects }
+
+// EffectID implements workflows.EffectID.
+func EffectID(ctx context.Context) string {
+	t := attemptOf(ctx)
+	t.gaveEffectID.Store(true)
+	return t.IDs.Step(t.run.ID)
+}
+
+// Number implements workflows.Attempt.
+func Number(ctx context.Context) int { return attemptOf(ctx).Attempt }
+
+// Memo implements workflows.Memo.
+func Memo(ctx context.Context) json.RawMessage { return attemptOf(ctx).Memo }

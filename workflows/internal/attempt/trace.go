@@ -1,0 +1,35 @@
+package attempt
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/spans"
+)
+
+// SpanAttributes returns the attributes of the spans about a run.
+func SpanAttributes(of *run.Run, more ...slog.Attr) []slog.Attr {
+	return append(more, slog.String(spans.Workflow, of.Type), slog.Int("edri.workflow.version", int(of.Version)), slog.String(spans.Run, of.ID))
+}
+
+// startSpan begins the tracing span of a step's attempt. The step's effects get this span as their trace context.
+func (t *attempt) startSpan(ctx context.Context) (context.Context, spans.Span) {
+	ctx, span := spans.Start(ctx, spans.Options{
+		Name: "step " + t.Call.Name, Kind: spans.Internal, Parent: t.trace, Root: true, Age: t.age,
+		Attributes: SpanAttributes(t.run, slog.String("edri.step.name", t.Call.Name), slog.Int(spans.Attempt, t.Attempt)),
+	})
+	t.trace = span.Context()
+	return ctx, span
+}
+
+// endSpan ends the tracing span of a step's attempt.
+func (t *attempt) endSpan(span spans.Span, err error) {
+	if err == nil {
+		span.End("")
+	} else if failure := t.failure(err); failure != nil {
+		span.End(failure.Type)
+	} else {
+		span.End("interrupted")
+	}
+}

@@ -1,0 +1,267 @@
+package machine
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/changes"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
+)
+
+// callIDs has the hashes of a run's steps, requests, children, spawns, sent signals and delayed events.
+// Each of these is a "call", and its effect id is made from its hash. From replayrules.Defaults07 on, a wait for an
+// event is a call too, so that a replay compares its match.
+//
+//  1. A call that the history records keeps its hash, even if new code changes its input. For the
+//     exception, see deploy_answers.go.
+//  2. Any other call gets ids.Call with the lowest count whose hash no call of the run has.
+//  3. After a reset, all unfinished calls get hashes from the reset's key.
+//
+// In runs from before replayrules.HashedIDs, effect ids are made from counters. Such a run still needs
+// hashes: they become Start.Cause of the runs that its steps start.
+type callIDs struct {
+	key ids.Hash
+	// This is the number that the run had before its first retry, or 0 if it was never retried. Older runs make
+	// their effect ids from this number and a counter.
+	number uint64
+	bySeq  map[uint64]callID
+	taken  map[ids.Hash]bool
+	counts map[ids.Hash]uint64 // for each group of equal calls, the repeat count to try next for an unused hash
+	// After a retry of the run, a later event may give the sequence number of a call, such as a step, to another
+	// call. This list keeps the ids of the calls that have lost their numbers in that way.
+	replaced []callID
+	// unrecorded has the sequence numbers of the calls, such as steps, whose hashes the run's next commit must record.
+	unrecorded []uint64
+	// highest is the sequence number of the last call, such as a step, that the replayed history records.
+	highest uint64
+	// names has the names of the steps that the history spells out, by their checksum.
+	names map[uint32]string
+}
+
+type callID struct {
+	hash  ids.Hash
+	name  uint32         // checksum of the call's name; see ids.NameSum
+	value uint32         // lets a replay detect a renamed step; see ids.RecordedCall.Value
+	input uint64         // checksum of the call's input; see ids.InputSum
+	at    event.Revision // revision of the replayed event that records the call, or 0
+	// beganMs is the time of that event, in milliseconds since 1970.
+	beganMs int64
+}
+
+// callData distinguishes a call, such as a step or a request, from the run's other calls of the same kind and name.
+type callData struct {
+	name   uint32 // checksum of the call's name; see ids.NameSum
+	value  uint32
+	digest ids.Hash
+}
+
+func (d *callData) id() callID {
+	return callID{name: d.name, value: d.value, input: ids.InputSum(d.digest)}
+}
+
+// callKinds names the kinds of calls. The names go into the hashes from which effect ids are made, so they
+// must never change.
+var callKinds = [...]string{opStep: changes.Step, opRequest: changes.Request, opEvent: changes.Event, opChild: changes.Child, opSend: "send"}
+
+// identify gives a call, such as a step, the hash from which its effect id is made. The last arguments are any id,
+// stream or subject that the workflow's code chose for the call.
+func (m *Machine) identify(o *Op, input []byte, chosen ...string) {
+	digest, value := ids.CallDigest(callKinds[o.kind], o.name, input, chosen...)
+	m.identifyByDigest(o, digest, value)
+}
+
+// identifyByDigest is like identify, for a caller that already has the results of ids.CallDigest.
+func (m *Machine) identifyByDigest(o *Op, digest ids.Hash, value uint32) {
+	o.data = &callData{ids.NameSum(o.name), value, digest}
+	if m.answers.held[o.seq] {
+		return // machine.release identifies the call, when the hashes of all earlier calls are known
+	}
+	m.unfinished.made = append(m.unfinished.made, o.seq)
+	m.findShifted(o)
+	m.askInput(o)
+	m.ids.give(o)
+}
+
+// hashOf returns the hash from which an operation's effect id is made. All attempts have the same hash.
+func (m *Machine) hashOf(o *Op) ids.Hash { return m.ids.bySeq[o.seq].hash }
+
+// hashed reports whether the run's effect ids are made from hashes. Otherwise they are made from counters.
+func (m *Machine) hashed() bool { return m.run.Rules >= replayrules.HashedIDs }
+
+// hasPassed reports whether the run has been beyond the place that its code has reached, although the replay expects
+// no further record. Either the history records a later call, such as a step, or it shows that the code has run with
+// these inputs until it waited.
+func (m *Machine) hasPassed() bool {
+	return m.seq < m.ids.highest || m.call.replays != 0 && m.replay.rests && m.rules() >= replayrules.Defaults07
+}
+
+func (c *callIDs) give(o *Op) {
+	name, digest := o.data.name, o.data.digest
+	if known, ok := c.bySeq[o.seq]; ok {
+		if known.name == name {
+			return
+		}
+		// Newly deployed code has inserted this call before calls that the history records. Free the hashes of the
+		// recorded calls. Each of them then derives the same hash from its input again, and so keeps its effect id.
+		for seq, id := range c.bySeq {
+			if seq >= o.seq && id.at <= known.at {
+				c.forget(seq)
+			}
+		}
+	}
+	count := c.counts[digest]
+	hash := ids.Call(c.key, digest, count)
+	for c.taken[hash] {
+		count++
+		hash = ids.Call(c.key, digest, count)
+	}
+	c.set(o.seq, callID{hash: hash, name: name, input: ids.InputSum(digest)})
+	if count > 0 {
+		c.counts[digest] = count + 1
+	}
+	c.unrecorded = append(c.unrecorded, o.seq)
+}
+
+func (c *callIDs) set(seq uint64, id callID) {
+	c.reserve(id.hash)
+	c.bySeq[seq] = id
+}
+
+// reserve keeps all further calls from getting a hash.
+func (c *callIDs) reserve(hash ids.Hash) {
+	if c.bySeq == nil {
+		c.bySeq = map[uint64]callID{}
+		c.taken = map[ids.Hash]bool{}
+		c.counts = map[ids.Hash]uint64{}
+	}
+	c.taken[hash] = true
+}
+
+// spell notes a step's name, and reports whether it was unknown.
+func (c *callIDs) spell(name string) bool {
+	if c.names == nil {
+		c.names = map[uint32]string{}
+	}
+	sum := ids.NameSum(name)
+	_, known := c.names[sum]
+	c.names[sum] = name
+	return !known
+}
+
+func (c *callIDs) forget(seq uint64) {
+	delete(c.taken, c.bySeq[seq].hash)
+	delete(c.bySeq, seq)
+	clear(c.counts)
+}
+
+// release frees the hash behind an effect id, unless a step or another call still uses the hash. This lets a call
+// get the same effect id again after a deploy has changed its sequence number.
+func (c *callIDs) release(hash ids.Hash) {
+	for _, id := range c.bySeq {
+		if id.hash == hash {
+			return
+		}
+	}
+	delete(c.taken, hash)
+	clear(c.counts)
+}
+
+// begin reads the run key, from which effect ids are made, from the run's first event. If the replay has
+// already read a reset, the reset's key stays.
+func (c *callIDs) begin(s *run.Started) {
+	if c.key.IsZero() {
+		c.key = keyOr(s.Key, s.Seed, 0)
+	}
+}
+
+// keyOr parses a run key, which is the hash from which a run's effect ids are made. Events from below
+// feature level 5 have no key, so keyOr derives one from the given number and time.
+func keyOr(key, number string, at int64) ids.Hash {
+	if parsed, ok := ids.Parse(key); ok {
+		return parsed
+	}
+	n, _ := strconv.ParseUint(number, 10, 64) // the cluster writes only valid numbers
+	return ids.KeylessRun(n, at)
+}
+
+// readIDs reads the data for effect ids from a history event: the hashes of calls, and the run's key.
+//
+// A replay calls readIDs before the workflow's code gets the event. This matters if a reset lies between an input
+// and the operations that the input causes. These operations then already use the reset's new key.
+func (m *Machine) readIDs(kind string, e *event.Recorded) {
+	c := &m.ids
+	for _, name := range ids.NamesOf(&e.Event) {
+		c.spell(name)
+	}
+	for call := range ids.CallsOf(&e.Event) {
+		id := callID{call.Hash, call.Name, call.Value, call.Input, e.Revision, beganMs(e)}
+		if !m.answerID(call.Seq, &id, e.Position) {
+			continue
+		}
+		m.inputs.read(call.Seq, id)
+		if o := m.ops[call.Seq]; o == nil || o.data == nil || ids.NameSum(o.name) == id.name {
+			old := c.bySeq[call.Seq]
+			c.set(call.Seq, id)
+			switch {
+			case old.at == 0:
+			case m.followsRetriedFailure(old.at):
+				c.replaced = append(c.replaced, old)
+			case old.hash != id.hash:
+				c.release(old.hash)
+				m.forgetHeartbeats(call.Seq, e.Revision)
+			}
+		}
+		c.highest = max(c.highest, call.Seq)
+		m.unfinished.recorded = append(m.unfinished.recorded, id)
+	}
+	if m.decoding.countedFrom == 0 && ids.BeginsCounting(&e.Event) {
+		m.decoding.countedFrom = e.Revision
+	}
+	m.inputs.protection.read(kind, e)
+	if kind == run.KindInputChanged {
+		m.inputs.noted = append(m.inputs.noted, identityOf(e.Data).Name)
+	}
+	if kind != run.KindReset {
+		return
+	}
+	var reset run.ResetRecord
+	_ = Decode(e.Data, &reset) // machine.apply reports invalid data later
+	if reset.Retry {
+		if c.number == 0 {
+			c.number, _ = strconv.ParseUint(reset.From, 10, 64)
+		}
+		return
+	}
+	m.unfinished.recorded = nil
+	*c = callIDs{key: keyOr(reset.Key, reset.From, e.Time.UnixNano()), names: c.names}
+	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
+		if o := m.ops[seq]; o.data != nil && o.state != opHeld {
+			c.give(o)
+		}
+	}
+}
+
+// cutIDs is called when a replay reaches a reset. It forgets the hashes of effect ids that the new run does not use.
+func (m *Machine) cutIDs(cut event.Revision, reset *run.ResetRecord) {
+	c := &m.ids
+	firstFailure := slices.Min(append([]event.Revision{cut}, reset.Failures...))
+	m.cutInputs(cut, firstFailure, reset.Retry)
+	c.forgetReplaced(cut)
+	c.highest = 0
+	for seq, id := range c.bySeq {
+		switch {
+		case !reset.Retry && id.at == 0 && m.ops[seq] == nil:
+			// The call has finished before the reset, so its effect id came from the old run's key.
+			c.forget(seq)
+		case seq > m.seq && firstFailure <= id.at && id.at < cut:
+			// The call came after a failure that the run's retry discards.
+			c.forget(seq)
+		case id.at != 0:
+			c.highest = max(c.highest, seq)
+		}
+	}
+}

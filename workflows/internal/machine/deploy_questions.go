@@ -1,0 +1,241 @@
+package machine
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/format/changes"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
+)
+
+// An unfinished call may already have taken effect. If new code changes, renames or drops it, mending an input looks
+// the same as skipping an item. So the run is paused, and asks a person (package changes).
+// deploy_answers.go applies the answer.
+//
+// A change shows in one of two ways. The replay diverges at an event of the call, or it ends with a recorded call
+// that the code has not made with the recorded input.
+
+// divergenceDetails returns the Block.Details for a Divergence.
+func divergenceDetails(d *run.Divergence) any {
+	return struct {
+		*run.Divergence
+		Unfinished []changes.Call `json:"unfinished,omitempty"`
+	}{d, run.Question(d)}
+}
+
+// ask adds a question to d, and the commands that answer it.
+func (m *Machine) ask(d *run.Divergence, calls []changes.Call) {
+	run.AskAbout(d, calls)
+	same, other := changes.Choices(calls)
+	answer := func(flag string, names []string) shell.Command {
+		return shell.Edri("workflow answer", m.def.Name).Flag(flag, names...)
+	}
+	d.Remedy = fmt.Sprintf("if the new code does other work, run: %s", answer("other-work", other))
+	if len(same) > 0 {
+		d.Remedy = fmt.Sprintf("if it is the same work, run: %s\n%s", answer("same-work", same), d.Remedy)
+	}
+}
+
+// findChangedCalls is called at the end of a replay. It asks about the unfinished calls that the code has not made
+// with their recorded names and inputs.
+func (m *Machine) findChangedCalls() *run.Divergence {
+	c := &m.inputs
+	made := make(map[uint64]askedCall, len(c.asked))
+	inUse := make(map[ids.Hash]bool, len(c.asked))
+	for _, call := range c.asked {
+		made[call.seq] = call
+		inUse[m.ids.bySeq[call.seq].hash] = true
+	}
+	shifted := c.shiftedInputs(made)
+	var d *run.Divergence
+	var calls []changes.Call
+	for _, seq := range slices.Sorted(maps.Keys(c.recorded)) {
+		was := c.recorded[seq]
+		call, ok := made[seq]
+		changed := changes.Call{Seq: seq, Kind: changes.Step, Name: m.ids.names[was.name], BeganMs: was.beganMs}
+		asked := describe("", nil)
+		switch {
+		case ok && call.id.name == was.name && m.keepsWork(call, was):
+			continue
+		case ok && call.id.name == was.name:
+			changed.Kind, changed.Name = call.kind, call.name
+			if !shifted[was.input] && !shifted[call.id.input] {
+				changed.Becomes = call.name
+			}
+			asked = call.String() + " with another input"
+		case m.followsRetriedFailure(was.at), c.protection.failed != nil:
+			continue // the code's reaction to a failure, which a retry discards
+		case inUse[was.hash]:
+			changed.Moved = true
+		case m.ops[seq] != nil:
+			asked = describe(m.ops[seq].asking(), m.ops[seq].identity())
+			if ok && call.kind == changes.Step && !c.isRecorded(m.ids.bySeq[seq].hash) {
+				changed.Becomes = call.name
+			}
+		}
+		if d == nil && !changed.Moved {
+			d = &run.Divergence{Seq: seq, Revision: was.at, Recorded: fmt.Sprintf("the unfinished %s %d %q", changed.Kind, seq, changed.Name), Asked: asked}
+		}
+		if d == nil || len(calls) < changes.MaxCalls {
+			calls = append(calls, changed)
+		}
+	}
+	if d != nil {
+		m.ask(d, calls)
+	}
+	return d
+}
+
+// shiftedInputs returns the inputs that the history records for one call, and that the code passes to another call.
+// Neither of these calls can be the same work.
+func (c *callInputs) shiftedInputs(made map[uint64]askedCall) map[uint64]bool {
+	left := map[uint64]bool{}
+	for seq, was := range c.recorded {
+		if made[seq].id.input != was.input {
+			left[was.input] = true
+		}
+	}
+	shifted := map[uint64]bool{}
+	for seq, call := range made {
+		if left[call.id.input] && c.recorded[seq].input != call.id.input {
+			shifted[call.id.input] = true
+		}
+	}
+	return shifted
+}
+
+// keepsWork reports whether a call with its recorded name needs no question about its input.
+func (m *Machine) keepsWork(call askedCall, was callID) bool {
+	if was.at < m.answers.bySeq[call.seq].sameAt {
+		m.recordAsSame(call)
+		return true
+	}
+	// The cluster has executed a Send command in the commit that recorded it.
+	return was.input == call.id.input || m.hasResult(call) || call.kind == callKinds[opSend]
+}
+
+func (c *callInputs) isRecorded(hash ids.Hash) bool {
+	for _, id := range c.recorded {
+		if id.hash == hash {
+			return true
+		}
+	}
+	return false
+}
+
+// AskAtDivergence adds a question to a replay's divergence, if the code differs at an unfinished call.
+func (m *Machine) AskAtDivergence(history iter.Seq2[event.Recorded, error]) error {
+	if m.halt == nil || !m.inputs.protection.on || m.rules() < replayrules.Defaults07 {
+		return nil
+	}
+	d, ok := m.halt.details.(*run.Divergence)
+	if !ok || d.Input != "" || !m.halt.atCall {
+		return nil
+	}
+	call := recordedCall{Call: changes.Call{Seq: d.Seq}}
+	if d.Seq == 0 { // the code has ended where the history has its next step
+		call.Seq = m.seq + 1
+	}
+	answer := m.answers.bySeq[call.Seq]
+	for e, err := range history {
+		if err != nil {
+			return fmt.Errorf("read history of run %s: %w", m.run.ID, err)
+		}
+		if e.Revision > answer.otherAt {
+			call.read(&e, m.replay.undone[e.Revision] != 0)
+		}
+	}
+	if !call.open {
+		return nil
+	}
+	if o := m.ops[call.Seq]; o != nil && o.kind != opTimer && callKinds[o.kind] == call.Kind && !m.isSameWork(o, d.Revision) {
+		call.Becomes = o.name
+	}
+	m.ask(d, []changes.Call{call.Call})
+	return nil
+}
+
+// recordedCall follows one call through a history, without the workflow's code.
+type recordedCall struct {
+	changes.Call
+	open  bool
+	names []string // the names of steps that the history has spelled out
+}
+
+func (c *recordedCall) read(e *event.Recorded, undone bool) {
+	c.names = append(c.names, ids.NamesOf(&e.Event)...)
+	for call := range ids.CallsOf(&e.Event) {
+		if call.Seq == c.Seq && c.Kind == "" {
+			c.begin(changes.Step, "", e)
+		}
+		if i := slices.IndexFunc(c.names, func(name string) bool { return ids.NameSum(name) == call.Name }); call.Seq == c.Seq && i >= 0 {
+			c.Name = c.names[i]
+		}
+	}
+	kind, _ := strings.CutPrefix(e.Type, run.HistoryPrefix)
+	switch kind {
+	case run.KindCompleted, run.KindFailed, run.KindCanceled, run.KindContinued:
+		c.open = false
+	}
+	var data struct {
+		identity
+		RetryIn string `json:"retry_in"`
+		Blocks  bool   `json:"blocks"`
+		Grace   bool   `json:"grace"`
+	}
+	if Decode(e.Data, &data) != nil || data.Seq != c.Seq {
+		return
+	}
+	switch kind {
+	case run.KindStepStarted, run.KindStepHeartbeat, run.KindPermitAsked:
+		c.begin(changes.Step, data.Name, e)
+	case run.KindStepFailed:
+		c.begin(changes.Step, data.Name, e)
+		c.open = undone || data.RetryIn != "" || data.Blocks
+	case run.KindRequestSent:
+		c.begin(changes.Request, data.Name, e)
+	case run.KindEventAwaited:
+		c.begin(changes.Event, data.Type, e)
+	case run.KindChildStarted:
+		c.begin(changes.Child, data.Type, e)
+	case run.KindTimerSet:
+		switch {
+		case c.Kind == changes.Request: // the wait before its next attempt
+			c.open = true
+		case data.Grace:
+			c.begin(changes.Timer, changes.GraceTimer, e)
+		default:
+			c.begin(changes.Timer, changes.Timer, e)
+		}
+	case run.KindTimerFired:
+		c.open = c.open && c.Kind != changes.Timer
+	case run.KindStepCompleted, run.KindStepResolved, run.KindPermitRefused, run.KindResponse, run.KindRequestExpired, run.KindEvent, run.KindChildCompleted, run.KindChildFailed:
+		c.open = c.open && (undone || data.Blocks)
+	case run.KindTimerCanceled, run.KindRequestDropped, run.KindEventDropped, run.KindRunStarted, run.KindSignalSent, run.KindEventDelayed:
+		c.open = false
+	case run.KindCallDropped:
+		c.Call, c.open = changes.Call{Seq: c.Seq}, false
+	}
+}
+
+func (c *recordedCall) begin(kind, name string, e *event.Recorded) {
+	if c.Kind == "" {
+		c.BeganMs = beganMs(e)
+	}
+	c.Kind, c.Name, c.open = kind, name, true
+}
+
+// beganMs returns the time at which an event was committed.
+func beganMs(e *event.Recorded) int64 {
+	if e.Stamp.IsZero() {
+		return e.Time.UnixMilli()
+	}
+	return e.Stamp.UnixMilli()
+}

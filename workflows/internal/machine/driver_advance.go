@@ -1,0 +1,213 @@
+package machine
+
+import (
+	"iter"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/managers"
+)
+
+// Advance passes the waiting inputs, such as signals and step results, to the workflow's code. It returns
+// the progress to commit, or nil if there is nothing to commit. It calls history only if the code
+// differs from it.
+//
+// If redo is true, the machine is no longer usable. Then call RedoEntriesFirst.
+func (d *Driver) Advance(history func() iter.Seq2[event.Recorded, error]) (_ *run.Advance, redo bool) {
+	m := d.m
+	a := d.newAdvance()
+	m.checkStrayGoroutine()
+	switch {
+	case len(m.out) > 0: // first commit the records that earlier inputs have caused
+	case d.run.Rules >= replayrules.AllInputs:
+		d.callOnce(a)
+	default:
+		d.callEach(a)
+	}
+	if d.callsAgain() {
+		return nil, true
+	}
+	if slices.ContainsFunc(m.out, IsStart) && !d.attempts.Pin() {
+		d.Drain()
+	}
+	var more bool
+	a.Records, more = m.take(d.recordable(), &a.Effects)
+	if m.end != nil && m.end.Status != run.Continued && d.run.Rules >= replayrules.AllInputs {
+		a.Strict = !d.endedBefore
+	}
+	switch {
+	case more:
+		a.Busy = true
+	case m.halt != nil:
+		d.reportHalt(a, history)
+	case m.end != nil && d.sendAhead(a):
+		a.Busy = true
+	case m.end != nil:
+		d.insistOnEnd(a)
+	default:
+		a.Busy = m.underway > 0 || m.call.open
+		m.stillBlocks()
+		if len(m.blocks) > 0 {
+			a.Block = &run.Block{Reason: reasonStepFailed, Details: run.MustMarshal(m.blocks)}
+			m.blocks = nil
+		}
+	}
+	if !more || d.draining {
+		d.recordIDs(a)
+		d.noteChangedInputs(a)
+	}
+	if last := lastEventOf(a.Records); more && last != nil && m.rules() >= replayrules.Defaults07 {
+		last.AddWords(ids.MoreFollows)
+	}
+	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !d.beginsByWaiting(a) {
+		d.forgetBatch()
+		d.batch = nil
+		return nil, false
+	}
+	d.unreceived, d.unreceivedBytes = m.unreceived()
+	a.Unreceived, a.UnreceivedBytes = d.unreceived, d.unreceivedBytes
+	a.Unread = m.unreadByName()
+	a.Signals = m.awaitedSignals()
+	d.reportUnfinished(a)
+	return a, false
+}
+
+// recordable returns how many of the new history records may be committed. If the run is about to leave this worker,
+// the count ends before the start of an at-most-once step. The next worker then replays the run, records the start and
+// runs the step. But if later records must not be lost, this worker records the start and runs the step itself.
+func (d *Driver) recordable() int {
+	m := d.m
+	if !d.draining || d.announced || d.attempts.Len()+len(d.results)+len(d.front)+len(m.blocks) > 0 || m.halted() || m.call.open {
+		return len(m.out)
+	}
+	if start := slices.IndexFunc(m.out, IsStart); start >= m.fed {
+		return start
+	}
+	return len(m.out)
+}
+
+func IsStart(r run.Record) bool { return r.Kind == run.KindStepStarted }
+
+// beginsByWaiting reports whether the worker must send its first commit for a run even without history records. Until
+// that commit, the cluster assumes that the run is busy, and does not know which signals the run waits for.
+func (d *Driver) beginsByWaiting(a *run.Advance) bool {
+	if d.run.Advance > 0 || d.m.halted() {
+		return false
+	}
+	return !a.Busy || len(d.m.awaitedSignals()) > 0
+}
+
+// callOnce runs the workflow's code once with all waiting inputs. If the inputs from the run's inbox need
+// several commits, the code runs only when the last of these commits is built. Inputs that would overtake an update
+// wait for the next commit.
+func (d *Driver) callOnce(a *run.Advance) {
+	m := d.m
+	if m.halted() || !m.call.open && len(m.left)+len(d.front)+len(d.entries)+len(d.results) == 0 {
+		return
+	}
+	isAgain := len(m.left) > 0
+	// After a refusal, the code gets all inputs at once. Otherwise it could again end before it has seen them.
+	keepsOrder := len(d.front) == 0
+	m.callAt(d.clock.Now())
+	for bytes := 0; m.halt == nil; {
+		if keepsOrder && d.nextOvertakesUpdate() {
+			isAgain = false
+			break
+		}
+		if isAgain && !d.nextIsEntry() {
+			break // a step's result must wait until the code has asked for the step
+		}
+		if !d.hasRoom(bytes) && len(m.call.late) == 0 {
+			if d.nextIsEntry() {
+				m.holdCall()
+				return
+			}
+			break
+		}
+		n, ok := d.giveNext(a)
+		if !ok {
+			break
+		}
+		bytes += n
+	}
+	d.callWatched()
+	if isAgain {
+		d.callOnce(a)
+	}
+}
+
+func (d *Driver) newAdvance() *run.Advance {
+	a := &run.Advance{
+		Run: d.run.ID, Number: d.run.Number, Advance: d.run.Advance + 1, Nonce: rand.Uint64(),
+		Unreceived: d.unreceived, UnreceivedBytes: d.unreceivedBytes,
+	}
+	if d.run.Advance == 0 && d.run.Rules >= replayrules.AllInputs {
+		a.Rules, a.Version = d.run.Rules, d.run.Version
+	}
+	if a.Rules >= replayrules.Defaults07 {
+		a.GracePeriod = d.def.gracePeriod()
+	}
+	return a
+}
+
+// EndOf returns the End command in a commit of a run's progress, or nil if the commit does not end the run.
+func EndOf(a *run.Advance) *run.End {
+	for i := range a.Records {
+		if end, ok := a.Records[i].Do.(run.End); ok {
+			return &end
+		}
+	}
+	return nil
+}
+
+// reportHalt is called when the workflow's code cannot continue. It makes the next commit pause the run, or
+// fail the run after a panic if Options.PanicFails is set. A paused run is marked as busy, so that a worker
+// runs its code after a resume even without a new input.
+func (d *Driver) reportHalt(a *run.Advance, history func() iter.Seq2[event.Recorded, error]) {
+	f := d.m.halt
+	if f.reason == reasonDivergence && !f.keepsInputs {
+		// The code may differ at inputs that the replay has left for this call, as after a retry. If the history cannot be
+		// read, the pause only lacks its question.
+		_ = d.m.AskAtDivergence(history())
+		a.Records, a.Effects = nil, managers.Effects{}
+	}
+	if f.reason == ReasonPanic && d.def.Options.PanicFails {
+		e := run.ToError(f.err)
+		a.Records = append(a.Records, run.Record{
+			Kind: run.KindFailed, Time: d.m.now, Data: run.MustMarshal(run.EndRecord{Error: e}),
+			Do: run.End{Status: run.Failed, Err: e, Insist: true},
+		})
+		return
+	}
+	a.Busy, a.Block = true, &run.Block{Reason: f.reason, Details: f.encodeDetails()}
+}
+
+// insistOnEnd sets End.Insist, which ends the run although its inbox has unread inputs. It does so if the
+// workflow's code can no longer see these inputs. For a run that follows replayrules.AllInputs it always
+// does so, because the cluster refuses the commit if the code has missed an important input.
+func (d *Driver) insistOnEnd(a *run.Advance) {
+	if !d.insist && len(d.entries) == 0 && d.run.Rules < replayrules.AllInputs {
+		return
+	}
+	for i := range a.Records {
+		if end, ok := a.Records[i].Do.(run.End); ok {
+			end.Insist = true
+			a.Records[i].Do = end
+		}
+	}
+}
+
+// These limits keep each advance (a commit of a run's progress) within a commit's 4 MiB and 1,000 operations. The
+// worker passes inputs to the workflow's code while the new history records and the step's effects stay below
+// maxFedRecords and maxFedBytes. If the code then makes more records than maxAdvanceRecords and maxAdvanceBytes allow,
+// the rest goes into later commits. The inputs themselves are always in the first commit.
+const (
+	maxFedRecords     = 400
+	maxFedBytes       = 1 << 20
+	maxAdvanceRecords = 500
+	maxAdvanceBytes   = 3 << 19
+)

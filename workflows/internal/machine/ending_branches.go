@@ -1,0 +1,160 @@
+package machine
+
+import (
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/run"
+)
+
+// A workflow function that fails or is canceled may leave branches: coroutines that workflows.Go has started, and
+// handlers of updates. They may hold locks, or have steps under way that still succeed. So the run cancels them, and
+// lets them clean up and register compensations. docs/internals/host-endings.md has the same rules for SDKs.
+
+const (
+	// cleanupGrace is how long an ending run waits for coroutines that are idle, such as a coroutine that sleeps.
+	// The limit is needed because a coroutine may loop for ever, for example to renew a lease.
+	cleanupGrace = time.Minute
+	// maxCanceledCalls is how many API calls a canceled coroutine may make without waiting. A loop that
+	// ignores errors is then abandoned.
+	maxCanceledCalls = 10_000
+	// changeLateResults names a change of behaviour (see Version): an ending run waits until its other
+	// coroutines have seen all inputs that arrived together.
+	changeLateResults = "edri.late-results"
+)
+
+// branches tracks how an ending run stops its coroutines. A branch is any coroutine except the workflow's main
+// function.
+type branches struct {
+	stopping bool
+	before   uint64      // number of the last operation that began before the run stopped its coroutines
+	grace    *Op         // the timer for cleanupGrace, or nil if it is not set
+	released bool        // coroutines no longer wait for child runs that machine.spares left running
+	until    func() bool // the condition that the main coroutine waits for, or nil
+}
+
+// activity says what the remaining coroutines of an ending run are doing.
+type activity uint8
+
+const (
+	branchesDone activity = iota
+	branchesWait
+	branchesWork
+)
+
+// stopBranches cancels the run's branches (all coroutines except the main function) and its open work, and waits for
+// their cleanup.
+func (m *Machine) stopBranches() {
+	b := &m.branches
+	if !(m.hasBranches() || m.settles() && m.hasOp((*Op).needsStop)) || !m.adopts(replayrules.ChangeCleanup) {
+		m.awaitCanceledChildren()
+		return
+	}
+	b.stopping = true
+	m.oversize.cleanup = true
+	if b.before == 0 {
+		b.before = m.seq
+	}
+	m.root.cancel(run.Cancellation("the workflow's function has failed"))
+	m.awaitBranches(func() bool { return m.activity() != branchesWork })
+	if m.activity() == branchesWait && b.grace == nil {
+		b.grace = m.setTimer(&scope{m: m}, cleanupGrace)
+	}
+	m.awaitBranches(func() bool { return m.activity() == branchesDone })
+	m.awaitCanceledChildren()
+	b.stopping = false
+	if !m.cancelled {
+		m.root.err = nil // a compensation may use the function's context
+	}
+}
+
+// awaitBranches waits until cond returns true and the run's other coroutines have seen all inputs.
+//
+// The second condition matters if a timer and a later result arrived together. The result's operation has then
+// ended, but the coroutine that waits for it has not been woken yet (see machine_arrival_order.go).
+func (m *Machine) awaitBranches(cond func() bool) {
+	m.whenAllWait(cond)
+	unheard := max(m.arrivals.resolved, m.root.phase) > m.arrivals.reached
+	if unheard && m.hasBranches() && m.adopts(changeLateResults) {
+		m.whenAllWait(func() bool { return m.arrivals.allReached() && cond() })
+	}
+}
+
+func (m *Machine) hasBranches() bool {
+	// Skip the first coroutine, which runs the workflow's function.
+	return slices.ContainsFunc(m.co.list[1:], func(co *coroutine) bool { return !co.done })
+}
+
+func (m *Machine) activity() activity {
+	b, found := &m.branches, branchesDone
+	if !m.hasBranches() {
+		if m.settles() && m.hasOp((*Op).isStopping) {
+			return branchesWork
+		}
+		return found
+	}
+	for _, o := range m.ops {
+		switch {
+		case o.canceled:
+			return branchesWork
+		case o == b.grace, o.spared, o.onClose() == run.CloseAbandon:
+		case o.kind == opTimer, o.kind == opEvent, o.kind == opChild && o.seq <= b.before:
+			if b.grace == nil || !b.grace.done {
+				found = branchesWait
+			}
+		default:
+			return branchesWork
+		}
+	}
+	return found
+}
+
+// spares reports whether o is a child run that a failing run does not cancel. The child's close policy then
+// decides what happens to it.
+func (m *Machine) spares(o *Op) bool {
+	if o.kind == opChild && m.branches.stopping && o.seq <= m.branches.before && o.onClose() != run.CloseCancel && o.onClose() != run.CloseDefault {
+		o.spared = true
+	}
+	o.spared = o.spared && !m.cancelled
+	return o.spared
+}
+
+// outlastsWait reports whether a cancel ends the wait for this operation, even though the operation has no result
+// yet.
+func (o *Op) outlastsWait() bool {
+	if o.spared && !o.canceled {
+		return o.m.branches.released
+	}
+	return o.scope.err == nil
+}
+
+// onClose returns the close policy of a child, or "" for any other operation.
+func (o *Op) onClose() run.ClosePolicy {
+	start, _ := o.opened.do.(run.StartChild)
+	return start.OnClose
+}
+
+// whenAllWait suspends the main coroutine until all other coroutines are waiting and cond holds.
+func (m *Machine) whenAllWait(cond func() bool) {
+	m.branches.until = cond
+	m.co.current.park(func() bool { return m.branches.until == nil })
+}
+
+// runCoroutines lets Go code run until it waits.
+func (m *Machine) runCoroutines() {
+	m.co.turn(m.halted)
+	for b := &m.branches; !m.co.stuck && !m.halted() && b.until != nil && b.until(); {
+		b.until = nil
+		m.co.turn(m.halted)
+	}
+}
+
+// abandonIfLooping counts an API call of a canceled coroutine. It suspends the coroutine for ever after too
+// many calls without a wait.
+func (co *coroutine) abandonIfLooping() {
+	co.calls++
+	if co.calls > maxCanceledCalls {
+		co.park(func() bool { return false })
+	}
+}

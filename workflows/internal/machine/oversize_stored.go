@@ -1,0 +1,17 @@
+package machine
+
+import "slices"
+
+// Only runs from before replayrules.Defaults07 need this file. Their code gets the error about a step's oversized result,
+// and the step blocks the run only if the code does not catch that error.
+
+// mustBlock reports whether a step with an oversized result must block the run, because the workflow's code
+// would neither use nor undo its work.
+func (m *Machine) mustBlock(seq uint64) bool {
+	s := &m.oversize
+	if s.uncaught != nil && s.uncaught.seq == seq {
+		return true
+	}
+	succeeds := m.end != nil && m.end.Err == nil
+	return !succeeds && slices.ContainsFunc(s.results, func(r oversizedResult) bool { return r.late && r.seq == seq })
+}

@@ -1,0 +1,188 @@
+package machine
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/run/unfinished"
+	"github.com/edri-io/edri/internal/worker/foreign"
+)
+
+// Channel receives the signals with one name.
+type Channel[T any] struct {
+	m    *Machine
+	name string
+}
+
+// OpenChannel implements workflows.Signals.
+func OpenChannel[T any](ctx Context, name string) Channel[T] {
+	ctx.s.m.enter()
+	return Channel[T]{ctx.s.m, name}
+}
+
+func (c Channel[T]) index() int {
+	return slices.IndexFunc(c.m.signals(), func(s run.SignalReceived) bool { return s.Name == c.name })
+}
+
+func (c Channel[T]) ready() bool {
+	i := c.index()
+	return 0 <= i && i < c.m.timely()
+}
+
+// maxAwaitedSignals limits the number of names in Advance.Signals.
+const maxAwaitedSignals = 20
+
+// awaitedSignals returns the sorted names of the signals that the workflow's code waits for.
+func (m *Machine) awaitedSignals() []string {
+	if m.code != nil {
+		return m.code.awaits
+	}
+	var names []string
+	for _, co := range m.co.list {
+		names = append(names, co.signals...)
+	}
+	return shownSignals(names)
+}
+
+// maxUnreadNames limits the number of names in Advance.Unread.
+const maxUnreadNames = 100
+
+// unreadByName counts the signals that the workflow's code has not received.
+func (m *Machine) unreadByName() (counts []run.SignalCount) {
+	for _, s := range m.unread {
+		if i := slices.IndexFunc(counts, func(c run.SignalCount) bool { return c.Name == s.Name }); i >= 0 {
+			counts[i].Count++
+		} else if len(counts) < maxUnreadNames {
+			counts = append(counts, run.SignalCount{Name: s.Name, Count: 1})
+		}
+	}
+	return counts
+}
+
+// shownSignals prepares names for Advance.Signals. It sorts them in place, removes duplicates and applies
+// maxAwaitedSignals.
+func shownSignals(names []string) []string {
+	// Drop invalid names, because no such signal can arrive.
+	names = slices.DeleteFunc(names, func(name string) bool { return event.CheckName("signal", name) != nil })
+	slices.Sort(names)
+	names = slices.Compact(names)
+	return names[:min(len(names), maxAwaitedSignals)]
+}
+
+// Receive implements workflows.Channel.Receive.
+func (c Channel[T]) Receive(ctx Context) (T, error) {
+	s := ctx.s
+	co := c.m.enterChanging()
+	if !c.ready() {
+		co.signals = []string{c.name}
+		co.park(func() bool { return s.isOver() || c.ready() })
+		co.signals = nil
+	}
+	if !c.ready() {
+		var none T
+		return none, s.err
+	}
+	value, _, err := c.take()
+	return value, err
+}
+
+// TryReceive implements workflows.Channel.TryReceive.
+func (c Channel[T]) TryReceive() (value T, ok bool, err error) {
+	c.m.enterChanging()
+	return c.take()
+}
+
+// ReceiveFor implements workflows.Channel.ReceiveFor.
+func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, err error) {
+	c.m.enterChanging()
+	if !c.ready() {
+		timer := c.m.setTimer(ctx.s, d)
+		if _, err := FirstN(ctx, 1, c.Waitable(), timer.Waitable()); err != nil {
+			return value, false, err
+		}
+		if !c.ready() { // the timer has fired, or is canceled with ctx
+			return value, false, timer.err
+		}
+		c.m.cancelTimer(timer)
+	}
+	return c.take()
+}
+
+// Len implements workflows.Channel.Len.
+func (c Channel[T]) Len() int {
+	co := c.m.enter()
+	signals := c.m.signals()
+	if co.poll { // a condition of Await must not yet see signals that came after a timer
+		signals = signals[:c.m.timely()]
+	}
+	n := 0
+	for _, s := range signals {
+		if s.Name == c.name {
+			n++
+		}
+	}
+	return n
+}
+
+func (c Channel[T]) take() (value T, ok bool, err error) {
+	i := c.index()
+	if i < 0 {
+		return value, false, nil
+	}
+	signal := c.m.unread[i]
+	if c.m.code == nil { // code in another language has no coroutines here
+		c.m.co.current.lastSignal = c.name
+	}
+	if late := i - c.m.timely(); late >= 0 {
+		c.m.arrivals.late = slices.Delete(c.m.arrivals.late, late, late+1)
+	}
+	c.m.unread = slices.Delete(c.m.unread, i, i+1)
+	c.m.taken.take(c.name)
+	if err := Decode(signal.Input, &value); err != nil {
+		made := c.m.cannotDecode(foreign.OfSignal, "input of signal "+c.name, err)
+		run.NotesOf(made).Signal = c.name
+		return value, true, made
+	}
+	return value, true, nil
+}
+
+const reasonSignal = "invalid signal"
+
+// signalDetails is the Block.Details for a signal that the workflow's code could not decode.
+type signalDetails struct {
+	Reason string `json:"reason"`
+	Signal string `json:"signal"`
+}
+
+// pauseBySignal pauses the run if the workflow's function fails because it could not decode a signal. It
+// does nothing in a replay, because a run of an older release may have ended that way.
+func (m *Machine) pauseBySignal(err error) {
+	e := (*run.Error)(nil)
+	if errors.As(err, &e) && run.NotesOf(e).Signal != "" && !m.replay.expects() {
+		m.fail(&Fault{reason: reasonSignal, details: signalDetails{e.Message, run.NotesOf(e).Signal}, err: e})
+	}
+}
+
+// noteLateReceiver is called when a coroutine succeeds. If the coroutine has received a signal and lost a race, the
+// workflow's code may never see the signal.
+func (m *Machine) noteLateReceiver(o *Op) {
+	if name := m.co.current.lastSignal; name != "" && o.lostRace {
+		o.unreadSignal = name
+		m.unfinished.lateReceivers = append(m.unfinished.lateReceivers, o)
+	}
+}
+
+// reportLostSignals lists the signals of late receivers whose results the workflow's code has not read.
+func (u *unfinishedWork) reportLostSignals(report *unfinishedWork) {
+	for _, o := range u.lateReceivers {
+		if o.lostRace && o.unreadSignal != "" {
+			report.add(unfinished.SignalLostInRace, o.unreadSignal, 1)
+		}
+	}
+}
+
+// Waitable returns the channel in the form that FirstN and All take.
+func (c Channel[T]) Waitable() Waitable { return Waitable{signals: Channel[struct{}](c)} }

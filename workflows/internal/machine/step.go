@@ -1,0 +1,243 @@
+package machine
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/run"
+)
+
+// StepOptions are a step's policies. A timeout of 0 means no limit.
+type StepOptions struct {
+	Retry Retry // the retry policy: the number of attempts and the backoff
+	// ScheduleToStart is how long an attempt may wait until its worker has room to run it (see Config.Steps).
+	ScheduleToStart time.Duration
+	// StartToClose is how long an attempt may run. Its context ends then.
+	StartToClose time.Duration
+	// ScheduleToClose is how long all attempts may take together, including the waits for retries, in a
+	// queue, and for room on a worker.
+	ScheduleToClose time.Duration
+	// Heartbeat is the longest time allowed between calls of the function Heartbeat. Heartbeat
+	// details are kept even without this timeout.
+	Heartbeat time.Duration
+	// Queue makes each attempt wait until this queue permits it. Key is the step's key for the queue's
+	// per-key limits. Priority is 1 (highest) to 5, and 0 means the run's priority.
+	Queue    *run.Queue
+	Key      string
+	Priority int
+	// RecordInput keeps the input in the history, for people to read. By default only its digest is kept.
+	RecordInput bool
+}
+
+// Step is a Step without its type parameters.
+type Step struct {
+	Name    string
+	Options StepOptions
+	// NamedRetry is the retry policy as the last call of With has named it, or nil; see step_stored.go.
+	NamedRetry *Retry
+	// Func runs the step's Go function. It is nil if the function is in another language.
+	Func func(ctx context.Context, input json.RawMessage) (json.RawMessage, error)
+	// Check returns an error if the workflow's code cannot decode a result.
+	Check func(result json.RawMessage) error
+	Err   error // set if the arguments of NewStep were invalid
+}
+
+// stepCall is one call of a step: the step's definition and its input.
+type stepCall struct {
+	*Step
+	Input  json.RawMessage
+	remote *remoteInput // the input's digest, if the input itself stays in an SDK
+}
+
+// Once reports whether the step runs at most once.
+func (s *Step) Once() bool { return s.Options.Retry.Attempts == 1 }
+
+// begin starts an attempt of a step, or first makes the step wait in its queue if it has a queue. The step
+// must not be counted in m.underway.
+func (m *Machine) begin(o *Op) {
+	switch {
+	case m.hold(o):
+	case m.needsPermit(o):
+		m.askPermit(o)
+	default:
+		m.proceed(o)
+	}
+}
+
+// proceed starts an attempt of a step without waiting in the step's queue.
+func (m *Machine) proceed(o *Op) {
+	o.lost = false
+	m.followUnrecordedStart(o)
+	if o.step.Once() {
+		m.emitStarted(o)
+	}
+	o.ask()
+}
+
+// startTotalTimeout starts the step's ScheduleToClose timeout, which covers all attempts.
+func (o *Op) startTotalTimeout() {
+	if o.step.Options.ScheduleToClose > 0 {
+		o.asked = o.m.time()
+	}
+}
+
+// emitStarted records the start of an at-most-once step.
+func (m *Machine) emitStarted(o *Op) {
+	m.emitOpen(o, run.KindStepStarted, o.stepData(&run.StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
+	o.lost = m.begunBefore(o) || o.opened.at != 0
+}
+
+func (m *Machine) applyStep(in input, r run.StepRecord) {
+	o := m.find(in, r.Seq, opStep)
+	if m.halt != nil {
+		return
+	}
+	if o == nil || o.name != r.Name && !m.isSameWork(o, in.at) {
+		asked, id := "", []byte(nil)
+		if o != nil {
+			asked, id = o.asking(), o.identity()
+		}
+		if in.data == nil {
+			in.data = run.AppendStep(nil, &r)
+		}
+		m.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, asked, id)
+		return
+	}
+	if o.state == opQueued {
+		m.beginFirst(o) // a worker with a different maxSteps started the step earlier
+	}
+	o.applySuspicion(in.kind, &r)
+	o.attempt = r.Attempt
+	o.inDoubt = o.inDoubt || hidesOutcome(r.Error)
+	o.replayed = in.at != 0
+	m.replay.matched = max(m.replay.matched, o.seq)
+	if r.Input != nil {
+		o.inputRecorded = bytes.Equal(r.Input, o.step.Input)
+	}
+	if r.Heartbeat != nil && (in.at == 0 || in.at >= m.inputs.protection.renewed[o.seq]) {
+		o.heartbeat = r.Heartbeat
+	}
+	o.claims = o.claims && in.kind == run.KindStepHeartbeat
+	switch {
+	case in.kind == run.KindStepHeartbeat:
+	case in.kind == run.KindStepCompleted:
+		o.resolve(r.Result, nil)
+	case r.RetryIn != "":
+		o.leaveAsked(opBackoff)
+	case r.Blocks, m.replay.undone[in.at] != 0:
+		o.block(r.Error)
+	case r.Error == nil:
+		o.resolve(nil, &run.Error{Type: run.Anonymous})
+	default:
+		m.noteOversize(o, r.Error)
+		o.resolve(nil, r.Error)
+	}
+}
+
+// applyWorkerLost handles the news that the run's worker is gone. It ends the attempt of each step that was
+// under way. See also task_crash_suspects.go.
+func (m *Machine) applyWorkerLost(in input) {
+	for _, o := range m.openSteps() {
+		if o.state != opAsked {
+			continue
+		}
+		m.followLostAttempt(o)
+		retry := &o.step.Options.Retry
+		lost := workerLost(o.name)
+		undone := m.replay.undone[in.at] != 0
+		m.dropPermit(o)
+		unbegun := o.step.Once() && m.call.begins
+		o.inDoubt = o.inDoubt || !unbegun
+		switch {
+		case unbegun:
+			// The lost worker cannot have run this step. The workflow's code asks for it only now, and its
+			// start must be committed first.
+		case undone && retry.Attempts > 0 && o.attempt >= retry.Attempts:
+			o.restartsBy = m.replay.undone[in.at]
+			o.block(lost)
+		case o.step.Once():
+			o.resolve(nil, outcomeUnknown(o.name))
+		case retry.Attempts == 0 || o.attempt < retry.Attempts:
+			o.attempt++
+			o.suspicion.lose()
+			if !o.canceled && m.needsPermit(o) {
+				m.underway--
+				m.askPermit(o)
+			} else {
+				m.todo = append(m.todo, o)
+			}
+		case retry.Exhausted == Pause && !o.canceled:
+			o.block(lost)
+			m.blocks = append(m.blocks, stepBlocked{o.seq, o.name, lost})
+		default:
+			o.resolve(nil, lost)
+		}
+	}
+}
+
+func outcomeUnknown(step string) *run.Error {
+	return &run.Error{
+		Type: run.ErrorUnknown, Final: true,
+		Message: fmt.Sprintf("step %s began, and its worker is gone: whether it took effect is not known", step),
+	}
+}
+
+// applyRetry restarts the blocked steps from their first attempt.
+func (m *Machine) applyRetry() {
+	for _, o := range m.openSteps() {
+		if o.state == opBlocked && !o.awaitsRetry() && !o.restartsLater() {
+			o.attempt = 1
+			o.suspicion = suspicion{losses: o.suspicion.losses}
+			o.startTotalTimeout()
+			m.begin(o)
+		}
+	}
+}
+
+// stepBlocked describes, in Block.Details, a step that has no attempts left.
+type stepBlocked struct {
+	Seq   uint64     `json:"seq"`
+	Name  string     `json:"name"`
+	Error *run.Error `json:"error"`
+}
+
+const reasonStepFailed = "step failed"
+
+// StartStep implements workflows.Step.Start.
+func StartStep(ctx Context, spec *Step, in any, reader lossless.Reader) *Op {
+	m := ctx.s.m
+	m.enterChanging()
+	o := m.open(ctx.s, opStep, spec.Name)
+	if o.done {
+		return o
+	}
+	call, err := m.newStepCall(o, spec, in, reader)
+	if spec.Err != nil {
+		err = run.Refusal(spec.Err)
+	}
+	if err == nil {
+		err = spec.Options.checkQueue()
+	}
+	if err != nil {
+		if o.state != opQueued {
+			o.state = opBlocked // so that o.resolve does not decrement m.underway
+		}
+		o.resolve(nil, err)
+		return o
+	}
+	o.step = call
+	m.queueOrBegin(o)
+	return o
+}
+
+// The names of a step's timeouts, as they appear in the details of an ErrorTimeout.
+const (
+	TimeoutScheduleToStart = "schedule_to_start"
+	TimeoutStartToClose    = "start_to_close"
+	TimeoutScheduleToClose = "schedule_to_close"
+	TimeoutHeartbeat       = "heartbeat"
+)
