@@ -1,9 +1,6 @@
 package machine
 
-import (
-	"github.com/edri-io/edri/internal/format/replayrules"
-	"github.com/edri-io/edri/internal/format/run"
-)
+import "github.com/edri-io/edri/internal/format/run"
 
 // arrivals keeps timers in order with other inputs, when the workflow's code gets several inputs in one
 // call. Without this order, a signal that came after its timeout would win if no worker ran in between.
@@ -29,18 +26,13 @@ type arrivals struct {
 	afterTimer    bool   // the latest input was a timer
 	// An unread signal must not wake the workflow's code before the code has seen all earlier timers. This list has
 	// one element for each signal that is held back for that reason. These signals are at the end of
-	// machine.unread.
+	// inbox.unread.
 	late []lateSignal
 }
 
 type lateSignal struct {
 	phase int
 	timer uint64
-}
-
-// ordersInputs reports whether new inputs wake the workflow's code in their order of arrival relative to timers.
-func (m *Machine) ordersInputs() bool {
-	return m.run.Rules >= replayrules.TimersInOrder
 }
 
 // arrive gives the next input its phase, which is its place in the order of waking the workflow's code.
@@ -52,7 +44,7 @@ func (m *Machine) arrive(in input) {
 	}
 	isTimer := false
 	if in.kind == run.KindTimerFired {
-		if o := m.ops[identityOf(in.data).Seq]; o != nil && o.kind == opTimer {
+		if o := m.ops.open[identityOf(in.data).Seq]; o != nil && o.kind == opTimer {
 			isTimer = true
 			a.timer = o.seq
 		}
@@ -94,11 +86,11 @@ func (a *arrivals) endCall() { *a = arrivals{first: a.last, last: a.last, reache
 
 // timely returns how many unread signals may wake waiting code now. The other signals must wait until the
 // workflow's code has seen an earlier timer.
-func (m *Machine) timely() int {
-	if m.settling.returned {
+func (box *inbox) timely() int {
+	if box.settling.returned {
 		return 0
 	}
-	return len(m.unread) - len(m.arrivals.late)
+	return len(box.unread) - len(box.arrivals.late)
 }
 
 // isReady reports whether the operation is done, and may wake waiting code now. Results wake the workflow's
@@ -120,10 +112,10 @@ type foreignSignal struct {
 // takeSignals returns the unread signals that have not been sent to the SDK yet.
 func (c *foreignCode) takeSignals() (signals []foreignSignal) {
 	m := c.m
-	for i := c.shown; i < len(m.unread); i++ {
-		s := foreignSignal{SignalReceived: m.unread[i]}
-		if i >= m.timely() {
-			s.After = m.arrivals.late[i-m.timely()].timer
+	for i := c.shown; i < len(m.inbox.unread); i++ {
+		s := foreignSignal{SignalReceived: m.inbox.unread[i]}
+		if i >= m.inbox.timely() {
+			s.After = m.arrivals.late[i-m.inbox.timely()].timer
 		}
 		signals = append(signals, s)
 	}

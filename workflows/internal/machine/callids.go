@@ -8,9 +8,26 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/ids"
-	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
 )
+
+// callLog gives a run's calls their effect ids, and compares the calls with those in the history. The files callids*,
+// deploy* and replay_inputs* have its methods.
+type callLog struct {
+	ids      callIDs
+	inputs   callInputs
+	answers  answers
+	recorded []callID // the calls that the replayed history records after its last reset
+	made     []uint64 // the numbers of the calls that the code has made
+
+	// The parts of the machine that it uses.
+	def     *Definition
+	ops     *opTable
+	outcome *outcome
+	replay  *replay
+	rules   *rules
+	run     *run.Run
+}
 
 // callIDs has the hashes of a run's steps, requests, children, spawns, sent signals and delayed events.
 // Each of these is a "call", and its effect id is made from its hash. From replayrules.Defaults07 on, a wait for an
@@ -69,35 +86,25 @@ var callKinds = [...]string{opStep: changes.Step, opRequest: changes.Request, op
 
 // identify gives a call, such as a step, the hash from which its effect id is made. The last arguments are any id,
 // stream or subject that the workflow's code chose for the call.
-func (m *Machine) identify(o *Op, input []byte, chosen ...string) {
+func (l *callLog) identify(o *Op, input []byte, chosen ...string) {
 	digest, value := ids.CallDigest(callKinds[o.kind], o.name, input, chosen...)
-	m.identifyByDigest(o, digest, value)
+	l.identifyByDigest(o, digest, value)
 }
 
 // identifyByDigest is like identify, for a caller that already has the results of ids.CallDigest.
-func (m *Machine) identifyByDigest(o *Op, digest ids.Hash, value uint32) {
+func (l *callLog) identifyByDigest(o *Op, digest ids.Hash, value uint32) {
 	o.data = &callData{ids.NameSum(o.name), value, digest}
-	if m.answers.held[o.seq] {
+	if l.answers.held[o.seq] {
 		return // machine.release identifies the call, when the hashes of all earlier calls are known
 	}
-	m.unfinished.made = append(m.unfinished.made, o.seq)
-	m.findShifted(o)
-	m.askInput(o)
-	m.ids.give(o)
+	l.made = append(l.made, o.seq)
+	l.findShifted(o)
+	l.askInput(o)
+	l.ids.give(o)
 }
 
 // hashOf returns the hash from which an operation's effect id is made. All attempts have the same hash.
-func (m *Machine) hashOf(o *Op) ids.Hash { return m.ids.bySeq[o.seq].hash }
-
-// hashed reports whether the run's effect ids are made from hashes. Otherwise they are made from counters.
-func (m *Machine) hashed() bool { return m.run.Rules >= replayrules.HashedIDs }
-
-// hasPassed reports whether the run has been beyond the place that its code has reached, although the replay expects
-// no further record. Either the history records a later call, such as a step, or it shows that the code has run with
-// these inputs until it waited.
-func (m *Machine) hasPassed() bool {
-	return m.seq < m.ids.highest || m.call.replays != 0 && m.replay.rests && m.rules() >= replayrules.Defaults07
-}
+func (l *callLog) hashOf(o *Op) ids.Hash { return l.ids.bySeq[o.seq].hash }
 
 func (c *callIDs) give(o *Op) {
 	name, digest := o.data.name, o.data.digest
@@ -192,38 +199,35 @@ func keyOr(key, number string, at int64) ids.Hash {
 //
 // A replay calls readIDs before the workflow's code gets the event. This matters if a reset lies between an input
 // and the operations that the input causes. These operations then already use the reset's new key.
-func (m *Machine) readIDs(kind string, e *event.Recorded) {
-	c := &m.ids
+func (l *callLog) readIDs(kind string, e *event.Recorded) {
+	c := &l.ids
 	for _, name := range ids.NamesOf(&e.Event) {
 		c.spell(name)
 	}
 	for call := range ids.CallsOf(&e.Event) {
 		id := callID{call.Hash, call.Name, call.Value, call.Input, e.Revision, beganMs(e)}
-		if !m.answerID(call.Seq, &id, e.Position) {
+		if !l.answerID(call.Seq, &id, e.Position) {
 			continue
 		}
-		m.inputs.read(call.Seq, id)
-		if o := m.ops[call.Seq]; o == nil || o.data == nil || ids.NameSum(o.name) == id.name {
+		l.inputs.read(call.Seq, id)
+		if o := l.ops.open[call.Seq]; o == nil || o.data == nil || ids.NameSum(o.name) == id.name {
 			old := c.bySeq[call.Seq]
 			c.set(call.Seq, id)
 			switch {
 			case old.at == 0:
-			case m.followsRetriedFailure(old.at):
+			case l.replay.followsRetriedFailure(old.at):
 				c.replaced = append(c.replaced, old)
 			case old.hash != id.hash:
 				c.release(old.hash)
-				m.forgetHeartbeats(call.Seq, e.Revision)
+				l.forgetHeartbeats(call.Seq, e.Revision)
 			}
 		}
 		c.highest = max(c.highest, call.Seq)
-		m.unfinished.recorded = append(m.unfinished.recorded, id)
+		l.recorded = append(l.recorded, id)
 	}
-	if m.decoding.countedFrom == 0 && ids.BeginsCounting(&e.Event) {
-		m.decoding.countedFrom = e.Revision
-	}
-	m.inputs.protection.read(kind, e)
+	l.inputs.protection.read(kind, e)
 	if kind == run.KindInputChanged {
-		m.inputs.noted = append(m.inputs.noted, identityOf(e.Data).Name)
+		l.inputs.noted = append(l.inputs.noted, identityOf(e.Data).Name)
 	}
 	if kind != run.KindReset {
 		return
@@ -236,28 +240,28 @@ func (m *Machine) readIDs(kind string, e *event.Recorded) {
 		}
 		return
 	}
-	m.unfinished.recorded = nil
+	l.recorded = nil
 	*c = callIDs{key: keyOr(reset.Key, reset.From, e.Time.UnixNano()), names: c.names}
-	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
-		if o := m.ops[seq]; o.data != nil && o.state != opHeld {
+	for _, seq := range slices.Sorted(maps.Keys(l.ops.open)) {
+		if o := l.ops.open[seq]; o.data != nil && o.state != opHeld {
 			c.give(o)
 		}
 	}
 }
 
 // cutIDs is called when a replay reaches a reset. It forgets the hashes of effect ids that the new run does not use.
-func (m *Machine) cutIDs(cut event.Revision, reset *run.ResetRecord) {
-	c := &m.ids
+func (l *callLog) cutIDs(cut event.Revision, reset *run.ResetRecord) {
+	c := &l.ids
 	firstFailure := slices.Min(append([]event.Revision{cut}, reset.Failures...))
-	m.cutInputs(cut, firstFailure, reset.Retry)
+	l.cutInputs(cut, firstFailure, reset.Retry)
 	c.forgetReplaced(cut)
 	c.highest = 0
 	for seq, id := range c.bySeq {
 		switch {
-		case !reset.Retry && id.at == 0 && m.ops[seq] == nil:
+		case !reset.Retry && id.at == 0 && l.ops.open[seq] == nil:
 			// The call has finished before the reset, so its effect id came from the old run's key.
 			c.forget(seq)
-		case seq > m.seq && firstFailure <= id.at && id.at < cut:
+		case seq > l.ops.last && firstFailure <= id.at && id.at < cut:
 			// The call came after a failure that the run's retry discards.
 			c.forget(seq)
 		case id.at != 0:

@@ -27,18 +27,18 @@ func (d *Driver) recordIDs(a *run.Advance) {
 	m := d.m
 	place := carrierOf(a.Records)
 	sharesCommit := place >= 0 || d.beginsByWaiting(a) && d.attempts.HasFreeSlot()
-	if !sharesCommit && !d.idsDue && !m.answers.due {
+	if !sharesCommit && !d.idsDue && !m.calls.answers.due {
 		return
 	}
-	d.idsDue, m.answers.due = false, false
-	for i, words := range m.formatCalls(m.takeUnrecorded()) {
+	d.idsDue, m.calls.answers.due = false, false
+	for i, words := range m.calls.formatCalls(m.calls.takeUnrecorded()) {
 		if place < 0 || i > 0 {
 			place = max(place, 0)
 			a.Records = slices.Insert(a.Records, place, idsRecord(d.clock.Now()))
 		}
 		a.Records[place].AddWords(words)
 	}
-	if place >= 0 && m.announcesCounts() {
+	if place >= 0 && m.values.announcesCounts() {
 		carrier := &a.Records[place]
 		carrier.CallIDs = strings.TrimSpace(ids.CountsUndecoded + " " + carrier.CallIDs)
 	}
@@ -52,13 +52,13 @@ func idsRecord(now time.Time) run.Record {
 //
 // From replayrules.Defaults07 on, it also spells out the name of each open step once, because a person's answer about a
 // dropped step needs that name.
-func (m *Machine) formatCalls(calls []ids.RecordedCall) (parts []string) {
+func (l *callLog) formatCalls(calls []ids.RecordedCall) (parts []string) {
 	for some := range slices.Chunk(calls, ids.MaxRecordedCalls) {
 		parts = append(parts, ids.FormatCalls(some))
 	}
 	for _, call := range calls {
-		o := m.ops[call.Seq]
-		if o == nil || o.kind != opStep || m.rules() < replayrules.Defaults07 || !m.ids.spell(o.name) {
+		o := l.ops.open[call.Seq]
+		if o == nil || o.kind != opStep || l.rules.version() < replayrules.Defaults07 || !l.ids.spell(o.name) {
 			continue
 		}
 		word := ids.NameWord(o.name)
@@ -95,20 +95,20 @@ func carrierOf(records []run.Record) int {
 
 // takeUnrecorded returns the steps and other calls whose effect id hashes are not in the history yet, and clears
 // that list. It returns none if the workflow's code has halted, because these calls will never start.
-func (m *Machine) takeUnrecorded() (calls []ids.RecordedCall) {
-	if m.halted() {
+func (l *callLog) takeUnrecorded() (calls []ids.RecordedCall) {
+	if l.outcome.halted() {
 		return nil
 	}
-	c := &m.ids
+	c := &l.ids
 	for _, seq := range c.unrecorded {
 		id, ok := c.bySeq[seq]
 		switch {
 		case !ok || id.at != 0:
-		case !m.hashed() && m.ops[seq] == nil:
+		case !l.rules.hashed() && l.ops.open[seq] == nil:
 			// Skip finished calls: an earlier release may have finished thousands without recording their hashes.
 		default:
 			call := ids.RecordedCall{Seq: seq, Hash: id.hash, Name: id.name, Input: id.input}
-			if o := m.ops[seq]; o != nil && o.kind == opStep && o.data != nil {
+			if o := l.ops.open[seq]; o != nil && o.kind == opStep && o.data != nil {
 				// Value lets a replay detect a renamed step. Other calls do not need it, because the history has
 				// their names.
 				call.Value = o.data.value

@@ -12,13 +12,13 @@ import (
 //
 // The numbers shift because the retry leaves out the operations with which the code reacted to the failure. Later
 // calls of other coroutines then get lower numbers.
-func (m *Machine) findShifted(o *Op) {
-	if len(m.replay.undone) == 0 {
+func (l *callLog) findShifted(o *Op) {
+	if len(l.replay.undone) == 0 {
 		return
 	}
-	c := &m.ids
+	c := &l.ids
 	known := c.bySeq[o.seq]
-	if !m.followsRetriedFailure(known.at) {
+	if !l.replay.followsRetriedFailure(known.at) {
 		return
 	}
 	for count := uint64(0); ; count++ {
@@ -30,8 +30,8 @@ func (m *Machine) findShifted(o *Op) {
 			if id := c.bySeq[seq]; id.hash == hash {
 				c.bySeq[seq] = known
 				c.bySeq[o.seq] = id
-				m.inputs.read(seq, known)
-				m.inputs.read(o.seq, id)
+				l.inputs.read(seq, known)
+				l.inputs.read(o.seq, id)
 				return
 			}
 		}
@@ -39,7 +39,7 @@ func (m *Machine) findShifted(o *Op) {
 			if id.hash == hash {
 				c.replaced[i] = known
 				c.bySeq[o.seq] = id
-				m.inputs.read(o.seq, id)
+				l.inputs.read(o.seq, id)
 				return
 			}
 		}
@@ -60,15 +60,4 @@ func (c *callIDs) forgetReplaced(cut event.Revision) {
 	for _, id := range c.bySeq { // a later call may be using a hash that was just freed
 		c.taken[id.hash] = true
 	}
-}
-
-// followsRetriedFailure reports whether the history event with the given revision lies between a failure
-// and the retry that discards that failure.
-func (m *Machine) followsRetriedFailure(at event.Revision) bool {
-	for failure, retry := range m.replay.undone {
-		if failure <= at && at < retry {
-			return true
-		}
-	}
-	return false
 }

@@ -2,7 +2,6 @@ package machine
 
 import (
 	"cmp"
-	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/run"
-	"github.com/edri-io/edri/internal/format/run/errortext"
 	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
@@ -42,20 +40,20 @@ func StartChild(ctx Context, workflow string, in any, with ChildOptions) (_ *Op,
 	switch {
 	case id != "":
 	case with.OnClose == run.CloseAbandon:
-		id = m.lastingIDOf(run.KindChildStarted, o.seq)
+		id = m.seeds.lastingIDOf(run.KindChildStarted, o.seq)
 	default:
-		id = m.idOf(o.seq)
+		id = m.seeds.idOf(o.seq)
 	}
 	if o.done {
 		return o, id
 	}
-	input, err := m.encodeSent("input of workflow "+workflow, in, lossless.OwnType)
+	input, err := m.values.encodeSent("input of workflow "+workflow, in, lossless.OwnType)
 	start := run.Start{
 		ID: id, Type: workflow, Input: input, Reuse: with.Reuse, Conflict: with.Conflict,
 		Delay: with.Delay, Timeout: with.Timeout, Attributes: with.Attributes, Priority: with.Priority,
 	}
 	if err == nil && with.Memo != nil {
-		start.Memo, err = m.encodeSent("memo of workflow "+workflow, with.Memo, lossless.OwnType)
+		start.Memo, err = m.values.encodeSent("memo of workflow "+workflow, with.Memo, lossless.OwnType)
 	}
 	if err == nil && with.OnClose != "" && !run.IsChosen(with.OnClose) {
 		err = run.Invalid("what becomes of child %s: there is no policy %q", id, with.OnClose)
@@ -68,56 +66,18 @@ func StartChild(ctx Context, workflow string, in any, with ChildOptions) (_ *Op,
 		o.resolve(nil, err)
 		return o, id
 	}
-	if m.settles() {
+	if m.rules.settles() {
 		with.OnClose = cmp.Or(with.OnClose, run.CloseDefault)
 	}
 	with.OnClose = cmp.Or(with.OnClose, run.CloseTerminate)
-	m.identify(o, input, with.ID)
+	m.calls.identify(o, input, with.ID)
 	data := run.MustMarshal(run.ChildRecord{Seq: o.seq, ID: id, Type: workflow, OnClose: with.OnClose, Compensation: o.compensates()})
-	m.emitOpen(o, run.KindChildStarted, data, run.StartChild{Seq: o.seq, Start: start, OnClose: with.OnClose, WaitForID: m.settles()})
+	m.recorder.emitOpen(o, run.KindChildStarted, data, run.StartChild{Seq: o.seq, Start: start, OnClose: with.OnClose, WaitForID: m.rules.settles()})
 	return o, id
 }
 
-// idOf returns the default ID of a child or spawned run. seq is the number of the operation that starts it.
-func (m *Machine) idOf(seq uint64) string {
-	own := fmt.Sprintf("/%08x", uint32(m.seedOf(seq)))
-	return errortext.Cut(m.run.ID, run.MaxRunID-len(own)) + own
-}
-
-// lastingIDOf returns the default ID for a run that outlives a reset of this run, such as a spawned run. After a
-// reset it returns a different ID, because the first ID is still in use.
-func (m *Machine) lastingIDOf(kind string, seq uint64) string {
-	switch key := m.ids.key; {
-	case key == keyOr(m.begun.Key, m.begun.Seed, 0): // there was no reset
-	case m.replay.recorded(kind, seq):
-		return identityOf(m.replay.expected[0].data).ID
-	case m.hashed():
-		// Use a new ID only if the run makes its effect ids from hashes. Other runs must compute the same ID as
-		// the release that began them.
-		return m.idOf(seq ^ binary.BigEndian.Uint64(key[:]))
-	}
-	return m.idOf(seq)
-}
-
-// seedOf derives a pseudo-random number from the run's seed and an operation's sequence number.
-func (m *Machine) seedOf(seq uint64) uint64 {
-	x := mix(uint64(len(m.begun.Seed)))
-	for _, c := range []byte(m.begun.Seed) {
-		x = mix(x ^ uint64(c))
-	}
-	return mix(x ^ seq)
-}
-
-// mix scrambles the bits of x, with the final step of the random number generator splitmix64.
-func mix(x uint64) uint64 {
-	x += 0x9e3779b97f4a7c15
-	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
-	x = (x ^ x>>27) * 0x94d049bb133111eb
-	return x ^ x>>31
-}
-
 func (m *Machine) applyChild(in input, c run.ChildEnded) {
-	o := m.find(in, c.Seq, opChild)
+	o := m.recorder.find(in, c.Seq, opChild)
 	if o == nil {
 		return
 	}
@@ -126,7 +86,7 @@ func (m *Machine) applyChild(in input, c run.ChildEnded) {
 		return
 	}
 	err := childError(c)
-	m.noteChildFailure(o, c.Status, err)
+	m.unfinished.noteChildFailure(o, c.Status, err)
 	o.resolve(nil, err)
 }
 

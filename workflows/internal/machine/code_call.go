@@ -24,7 +24,7 @@ type call struct {
 	looked bool // the code read the time or checked for signals
 	saw    bool // the code asked for a step after it had read the time or checked for signals
 	late   []late
-	// The inputs that are not in the history yet have their records in machine.out[from:to].
+	// The inputs that are not in the history yet have their records in recorder.out[from:to].
 	from, to int
 	// These fields count the history events that already exist for this call of the workflow's code: its inputs
 	// (recorded), and the KindCalled events that describe the call (notes).
@@ -41,7 +41,7 @@ type call struct {
 // arrived together.
 type late struct {
 	input
-	record int // index of the input's record in machine.out, or -1 if it is in the history
+	record int // index of the input's record in recorder.out, or -1 if it is in the history
 }
 
 // feed calls the workflow's code with one input.
@@ -53,26 +53,26 @@ func (m *Machine) feed(in input) {
 // give adds an input, such as a signal or a step's result, to the inputs that the workflow's code gets when
 // it next runs.
 func (m *Machine) give(in input) {
-	if in.time.After(m.now) {
-		m.now = in.time
+	if in.time.After(m.clock.now) {
+		m.clock.now = in.time
 	}
 	c, place := &m.call, -1
 	if !c.open {
-		c.open, c.from, c.to = true, len(m.out), len(m.out)
+		c.open, c.from, c.to = true, len(m.recorder.out), len(m.recorder.out)
 	}
 	if in.record == nil {
 		c.recorded++
 	} else {
 		place = c.to
-		m.out = slices.Insert(m.out, c.to, *in.record) // before the records that the inputs cause
+		m.recorder.out = slices.Insert(m.recorder.out, c.to, *in.record) // before the records that the inputs cause
 		c.to++
-		m.fed = c.to
+		m.recorder.fed = c.to
 		if in.record.Reject != nil {
 			return
 		}
 	}
 	kind := in.kind
-	if m.belongsToDropped(in) {
+	if m.calls.belongsToDropped(in) {
 		kind = "" // never postponed, because the new call with that number must not get it
 	}
 	switch kind {
@@ -102,7 +102,7 @@ func (m *Machine) give(in input) {
 	}
 	m.arrive(in)
 	c.given = true
-	m.events++
+	m.recorder.events++
 	m.arrivals.giving = true
 	m.apply(in)
 	m.arrivals.giving = false
@@ -111,14 +111,14 @@ func (m *Machine) give(in input) {
 // callCode runs the workflow's code with the inputs that machine.give has collected.
 func (m *Machine) callCode() {
 	kept := m.call.to // the inputs are recorded even if the workflow's code cannot continue
-	ending := m.ending()
+	ending := m.oversize.ending()
 	if m.call.given {
 		m.turn()
 	}
-	for m.code == nil && !m.halted() && m.arrivals.next() {
+	for m.code == nil && !m.outcome.halted() && m.arrivals.next() {
 		m.turn()
 	}
-	m.endIfReleased()
+	m.calls.endIfReleased()
 	for _, l := range m.call.late {
 		if !m.giveLate(l) && l.record >= 0 {
 			kept = l.record // leave this input and all later inputs unconsumed
@@ -128,16 +128,16 @@ func (m *Machine) callCode() {
 	if m.call.replays == 0 {
 		m.compareInputs()
 	}
-	m.endUnwinding()
+	m.unwinding.endUnwinding()
 	m.haltIfOversized(ending)
-	m.noteCall(kept, m.halt != nil)
+	m.noteCall(kept, m.outcome.halt != nil)
 	if m.co.stuck {
 		return // the stuck code may still read m.call, so do not clear it; the code is not called again
 	}
 	m.arrivals.endCall()
 	m.call = call{}
 	if m.code != nil {
-		m.code.events = m.events
+		m.code.events = m.recorder.events
 	}
 }
 
@@ -146,28 +146,28 @@ func (m *Machine) callCode() {
 func (m *Machine) giveLate(l late) bool {
 	isNew := l.kind == run.KindUpdate && l.record >= 0
 	switch {
-	case l.kind == run.KindPermitGranted && l.record >= 0 && m.isStale(l.input):
-		m.out[l.record].Reject = &run.Error{Type: run.ErrorTimeout, Message: "the permit is too old"}
+	case l.kind == run.KindPermitGranted && l.record >= 0 && m.clock.isStale(l.input):
+		m.recorder.out[l.record].Reject = &run.Error{Type: run.ErrorTimeout, Message: "the permit is too old"}
 		return true
-	case m.halt != nil:
+	case m.outcome.halt != nil:
 		return !isNew
-	case isNew && m.defersUpdates():
+	case isNew && m.handlers.defersUpdates():
 		// The cluster recognizes this exact message, and defers the update. If the run continues as new, the next
 		// run gets it.
-		m.out[l.record].Reject = &run.Error{Type: run.ErrorUnhandled, Message: "the run ended before it had an answer"}
+		m.recorder.out[l.record].Reject = &run.Error{Type: run.ErrorUnhandled, Message: "the run ended before it had an answer"}
 		return true
 	case isNew:
-		rejected := m.validate(l.data)
-		if m.halt != nil {
+		rejected := m.handlers.validate(l.data)
+		if m.outcome.halt != nil {
 			return false
 		}
-		m.out[l.record].Reject = rejected
+		m.recorder.out[l.record].Reject = rejected
 		if rejected != nil {
 			return true
 		}
 	}
-	m.events++
-	if m.end == nil {
+	m.recorder.events++
+	if m.outcome.end == nil {
 		m.apply(l.input)
 		m.turn()
 	}
@@ -175,12 +175,12 @@ func (m *Machine) giveLate(l late) bool {
 }
 
 // validate returns the reason why an update is refused, or nil if it is accepted.
-func (m *Machine) validate(data []byte) *run.Error {
+func (h *handlers) validate(data []byte) *run.Error {
 	var u run.UpdateReceived
 	if err := json.Unmarshal(data, &u); err != nil {
 		return &run.Error{Type: run.ErrorInvalid, Message: err.Error()}
 	}
-	return m.reject(u)
+	return h.reject(u)
 }
 
 // turn lets the workflow's code run until it waits.
@@ -189,12 +189,12 @@ func (m *Machine) turn() {
 		m.code.run()
 		return
 	}
-	if m.halt == nil {
-		m.runCoroutines()
+	if m.outcome.halt == nil {
+		m.branches.runCoroutines()
 	}
 	m.checkStrayGoroutine()
-	if m.co.stuck && m.halt == nil {
-		m.stuck()
+	if m.co.stuck && m.outcome.halt == nil {
+		m.outcome.stuck()
 	}
 }
 
@@ -204,8 +204,8 @@ func (m *Machine) noteCall(inputs int, held bool) {
 	c := &m.call
 	if c.live {
 		n := c.recorded
-		for i := range m.out[c.from:inputs] {
-			if m.out[c.from+i].Reject == nil {
+		for i := range m.recorder.out[c.from:inputs] {
+			if m.recorder.out[c.from+i].Reject == nil {
 				n++
 			}
 		}
@@ -224,30 +224,30 @@ func (m *Machine) noteCall(inputs int, held bool) {
 		// If this worker crashes, the next worker must ask for the same steps. But steps start at once if there is
 		// nothing to commit. So force a commit with a KindCalled record if the steps may depend on the time or on
 		// signals.
-		forced := len(m.out) == 0 && (c.saw || m.waitsAtOnce())
-		if note != (run.CallRecord{}) || forced || !held && m.needsEventForTaken(m.out[c.from:inputs]) {
-			record := run.Record{Kind: run.KindCalled, Time: m.stamp(), Data: run.MustMarshal(note)}
-			m.out = slices.Insert(m.out, inputs, record)
+		forced := len(m.recorder.out) == 0 && (c.saw || m.waitsAtOnce())
+		if note != (run.CallRecord{}) || forced || !held && m.inbox.needsEventForTaken(m.recorder.out[c.from:inputs]) {
+			record := run.Record{Kind: run.KindCalled, Time: m.clock.stamp(), Data: run.MustMarshal(note)}
+			m.recorder.out = slices.Insert(m.recorder.out, inputs, record)
 			inputs++
-			m.fed = max(m.fed, inputs)
+			m.recorder.fed = max(m.recorder.fed, inputs)
 			c.notes++
 		}
 		if !held {
-			m.recordTaken(m.out[c.from:inputs])
+			m.inbox.recordTaken(m.recorder.out[c.from:inputs])
 		}
 	}
-	if m.halt != nil {
-		m.halt.kept = inputs
+	if m.outcome.halt != nil {
+		m.outcome.halt.kept = inputs
 	}
 	if !held {
-		m.events += c.notes
+		m.recorder.events += c.notes
 	}
 }
 
 // waitsAtOnce reports whether the code of a run with replayrules.Defaults07 waits right after its start or a reset. The
-// history must show that the code has come so far; see machine.hasPassed.
+// history must show that the code has come so far; see recorder.hasPassed.
 func (m *Machine) waitsAtOnce() bool {
-	return m.call.begins && m.underway == 0 && m.rules() >= replayrules.Defaults07
+	return m.call.begins && m.steps.underway == 0 && m.rules.version() >= replayrules.Defaults07
 }
 
 // holdCall records the inputs so far without running the workflow's code. The code gets them later,
@@ -258,30 +258,10 @@ func (m *Machine) holdCall() {
 }
 
 // signals returns the unreceived signals, and notes that the workflow's code has checked for them.
-func (m *Machine) signals() []run.SignalReceived {
-	m.call.looked = true
-	if m.settling.returned {
+func (box *inbox) signals() []run.SignalReceived {
+	box.call.looked = true
+	if box.settling.returned {
 		return nil
 	}
-	return m.unread
-}
-
-// time returns the time that the workflow's code sees. In a run that follows replayrules.AllInputs, this is the
-// cluster's time when the code was called. That time must then be recorded, so that a replay sees it too.
-func (m *Machine) time() time.Time {
-	c := &m.call
-	c.looked = true
-	m.readClock = m.readClock || c.live
-	if c.at.After(m.now) {
-		m.now, c.read = c.at, true
-	}
-	return m.now
-}
-
-// stamp returns the time to put on the history record of an operation that the workflow's code asks for.
-func (m *Machine) stamp() time.Time {
-	if m.call.at.After(m.now) {
-		return m.call.at
-	}
-	return m.now
+	return box.unread
 }

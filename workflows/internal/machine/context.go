@@ -67,7 +67,7 @@ func WithCancel(ctx Context) (_ Context, cancel func()) {
 	s := ctx.s.child()
 	return Context{s}, func() {
 		m.enterChanging()
-		m.finishScope(ctx.s, s, run.Cancellation("by the workflow's code"))
+		finishScope(ctx.s, s, run.Cancellation("by the workflow's code"))
 	}
 }
 
@@ -89,9 +89,9 @@ func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	}
 	return Context{s}, func() {
 		m.enterChanging()
-		m.finishScope(ctx.s, s, run.Cancellation("by the workflow's code"))
+		finishScope(ctx.s, s, run.Cancellation("by the workflow's code"))
 		if s.deadline != nil {
-			m.cancelTimer(s.deadline)
+			cancelTimer(s.deadline)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func WithoutCancel(ctx Context) Context {
 }
 
 // finishScope cancels the scope of a Context, and removes it from its parent.
-func (m *Machine) finishScope(parent, s *scope, why *run.Error) {
+func finishScope(parent, s *scope, why *run.Error) {
 	s.cancel(why)
 	if i := slices.Index(parent.children, s); i >= 0 {
 		parent.children = slices.Delete(parent.children, i, i+1)
@@ -128,11 +128,11 @@ func WithHardTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 // timeOutSteps marks all unfinished steps of a canceled Context as timed out, so that the run waits only
 // briefly for them. This includes steps that were canceled earlier.
 func (s *scope) timeOutSteps() {
-	for _, o := range s.m.openSteps() {
+	for _, o := range s.m.ops.openSteps() {
 		for outer := o.scope; outer != nil && !o.timedOut; outer = outer.parent {
 			if outer == s {
 				o.timedOut = true
-				s.m.todo = append(s.m.todo, o)
+				s.m.steps.todo = append(s.m.steps.todo, o)
 			}
 		}
 	}

@@ -292,3 +292,16 @@ func stackOf(co *coroutine) []byte {
 	_, stack, _ = bytes.Cut(stack, []byte("\n")) // drop the header line with the goroutine's id
 	return bytes.Clone(stack)
 }
+
+// currentBranch returns the future of the running coroutine, or nil if Go has not started that coroutine.
+func (s *coroutines) currentBranch() *Op {
+	if s.current == nil {
+		return nil
+	}
+	return s.current.branch
+}
+
+func (s *coroutines) hasBranches() bool {
+	// Skip the first coroutine, which runs the workflow's function.
+	return slices.ContainsFunc(s.list[1:], func(co *coroutine) bool { return !co.done })
+}

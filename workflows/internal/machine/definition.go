@@ -101,13 +101,13 @@ func NewDefinition[In, Out any](name string, version uint32, code func(Context, 
 	d.call = func(ctx Context, input json.RawMessage) (json.RawMessage, error) {
 		var in In
 		if err := Decode(input, &in); err != nil {
-			return nil, ctx.s.m.cannotDecode(foreign.OfOther, "input of workflow "+name, err)
+			return nil, ctx.s.m.values.cannotDecode(foreign.OfOther, "input of workflow "+name, err)
 		}
 		out, err := code(ctx, in)
 		if err != nil {
 			return nil, err
 		}
-		return ctx.s.m.encodeSent("result of workflow "+name, out, lossless.OwnType)
+		return ctx.s.m.values.encodeSent("result of workflow "+name, out, lossless.OwnType)
 	}
 	return d
 }

@@ -49,12 +49,12 @@ type callAnswer struct {
 }
 
 // readAnswers reads a KindChangesAnswered event before a replay.
-func (m *Machine) readAnswers(e *event.Recorded) error {
+func (l *callLog) readAnswers(e *event.Recorded) error {
 	var answered changes.Answered
 	if err := json.Unmarshal(e.Data, &answered); err != nil {
-		return fmt.Errorf("read history of run %s: revision %d: decode answers: %w", m.run.ID, e.Revision, err)
+		return fmt.Errorf("read history of run %s: revision %d: decode answers: %w", l.run.ID, e.Revision, err)
 	}
-	bySeq := m.answers.bySeq
+	bySeq := l.answers.bySeq
 	if bySeq == nil {
 		bySeq = map[uint64]callAnswer{}
 	}
@@ -67,7 +67,7 @@ func (m *Machine) readAnswers(e *event.Recorded) error {
 		}
 		bySeq[call.Seq] = a
 	}
-	m.answers = newAnswers(bySeq)
+	l.answers = newAnswers(bySeq)
 	return nil
 }
 
@@ -86,18 +86,18 @@ func newAnswers(bySeq map[uint64]callAnswer) answers {
 }
 
 // answerID applies the answers to a call whose hash the replay has read. It reports false if the call was dropped.
-func (m *Machine) answerID(seq uint64, id *callID, position event.Position) bool {
-	switch a := m.answers.bySeq[seq]; {
+func (l *callLog) answerID(seq uint64, id *callID, position event.Position) bool {
+	switch a := l.answers.bySeq[seq]; {
 	case id.at < a.otherAt:
-		m.answers.dropped[seq] = *id
+		l.answers.dropped[seq] = *id
 		switch a.kind {
 		case changes.Child:
-			m.ids.reserve(id.hash) // the canceled child may have undone the work that it did under its ids
+			l.ids.reserve(id.hash) // the canceled child may have undone the work that it did under its ids
 		case changes.Event:
-			m.answers.waitedSince[seq] = position
+			l.answers.waitedSince[seq] = position
 		case changes.Step, changes.Request:
 			// The call may have taken effect. Its hash stays free, in case the code makes the same call later.
-			m.unfinished.recorded = append(m.unfinished.recorded, *id)
+			l.recorded = append(l.recorded, *id)
 		}
 		return false
 	case id.at < a.sameAt:
@@ -107,57 +107,57 @@ func (m *Machine) answerID(seq uint64, id *callID, position event.Position) bool
 }
 
 // isSameWork reports whether a person has said that o is the call whose event has the given revision.
-func (m *Machine) isSameWork(o *Op, at event.Revision) bool {
+func (l *callLog) isSameWork(o *Op, at event.Revision) bool {
 	if o == nil {
 		return false
 	}
-	a := m.answers.bySeq[o.seq]
+	a := l.answers.bySeq[o.seq]
 	return at != 0 && at < a.sameAt && o.name == a.becomes
 }
 
 // recordAsSame records a call's hash again with its new name and input. So the answer does not cover the next deploy.
-func (m *Machine) recordAsSame(call askedCall) {
-	delete(m.inputs.recorded, call.seq)
-	if m.ops[call.seq] != nil {
-		call.id.hash = m.ids.bySeq[call.seq].hash
-		m.ids.set(call.seq, call.id)
-		m.ids.unrecorded = append(m.ids.unrecorded, call.seq)
-		m.answers.due = true
+func (l *callLog) recordAsSame(call askedCall) {
+	delete(l.inputs.recorded, call.seq)
+	if l.ops.open[call.seq] != nil {
+		call.id.hash = l.ids.bySeq[call.seq].hash
+		l.ids.set(call.seq, call.id)
+		l.ids.unrecorded = append(l.ids.unrecorded, call.seq)
+		l.answers.due = true
 	}
 }
 
 // skipDropped removes the records of dropped calls from the records that the replay expects. It returns how many it
 // removed.
-func (m *Machine) skipDropped() int {
-	a, all := &m.answers, m.replay.expected
+func (l *callLog) skipDropped() int {
+	a, all := &l.answers, l.replay.expected
 	if len(a.held) == 0 {
 		return 0
 	}
-	m.replay.expected = nil
+	l.replay.expected = nil
 	for _, r := range all {
 		seq := identityOf(r.data).Seq
 		switch {
 		case r.kind == run.KindAttributesSet, r.revision >= a.bySeq[seq].otherAt:
-			m.replay.expected = append(m.replay.expected, r)
+			l.replay.expected = append(l.replay.expected, r)
 		case r.kind == run.KindStepStarted:
 			a.begunOnce[a.dropped[seq].hash] = true
 		}
 	}
-	return len(all) - len(m.replay.expected)
+	return len(all) - len(l.replay.expected)
 }
 
 // begunBefore reports whether an at-most-once step has begun under another number. It reports that only once, so
 // that a person can still repeat the step.
-func (m *Machine) begunBefore(o *Op) bool {
-	hash := m.hashOf(o)
-	begun := m.answers.begunOnce[hash]
-	delete(m.answers.begunOnce, hash)
+func (l *callLog) begunBefore(o *Op) bool {
+	hash := l.hashOf(o)
+	begun := l.answers.begunOnce[hash]
+	delete(l.answers.begunOnce, hash)
 	return begun
 }
 
 // hold keeps an operation from starting while the cluster still has the dropped call with its number.
-func (m *Machine) hold(o *Op) bool {
-	held := m.answers.held[o.seq]
+func (l *callLog) hold(o *Op) bool {
+	held := l.answers.held[o.seq]
 	if held {
 		o.state = opHeld
 	}
@@ -165,57 +165,57 @@ func (m *Machine) hold(o *Op) bool {
 }
 
 // holdEnd keeps the run from ending until the cluster has ended all dropped calls. The history may have later inputs.
-func (m *Machine) holdEnd(end func()) bool {
-	if len(m.answers.held) == 0 {
+func (l *callLog) holdEnd(end func()) bool {
+	if len(l.answers.held) == 0 {
 		return false
 	}
-	m.answers.end = end
+	l.answers.end = end
 	return true
 }
 
 // endIfReleased ends a run that holdEnd has held.
-func (m *Machine) endIfReleased() {
-	if end := m.answers.end; end != nil && len(m.answers.held) == 0 && m.halt == nil {
-		m.answers.end = nil
+func (l *callLog) endIfReleased() {
+	if end := l.answers.end; end != nil && len(l.answers.held) == 0 && l.outcome.halt == nil {
+		l.answers.end = nil
 		end()
 	}
 }
 
 // applyToDropped handles an input that belongs to a dropped call, and reports whether it was such an input.
 func (m *Machine) applyToDropped(in input) bool {
-	if len(m.answers.held) == 0 {
+	if len(m.calls.answers.held) == 0 {
 		return in.kind == run.KindCallDropped
 	}
 	seq := identityOf(in.data).Seq
 	if in.kind == run.KindCallDropped {
-		m.answers.ended = append(m.answers.ended, seq)
+		m.calls.answers.ended = append(m.calls.answers.ended, seq)
 		m.releaseEnded(in.at)
 		return true
 	}
-	if m.answers.held[seq] && (in.kind == run.KindChildFailed || in.kind == run.KindChildCompleted) {
+	if m.calls.answers.held[seq] && (in.kind == run.KindChildFailed || in.kind == run.KindChildCompleted) {
 		decodeInput(m, in, m.noteDroppedChild)
 	}
-	return m.answers.held[seq]
+	return m.calls.answers.held[seq]
 }
 
 // noteDroppedChild lists the outcome of a dropped child, because no code can read it.
 func (m *Machine) noteDroppedChild(c run.ChildEnded) {
-	switch id, known := m.answers.dropped[c.Seq]; {
+	switch id, known := m.calls.answers.dropped[c.Seq]; {
 	case c.Status == run.Failed || c.Status == run.TimedOut:
 		m.unfinished.add(unfinished.ChildFailureUnread, "", 1)
 	case c.Status == run.Completed && known:
-		m.ids.release(id.hash) // so that reuseResult finds the child
-		m.answers.results[id.hash] = c.Result
-		m.unfinished.recorded = append(m.unfinished.recorded, id)
+		m.calls.ids.release(id.hash) // so that reuseResult finds the child
+		m.calls.answers.results[id.hash] = c.Result
+		m.calls.recorded = append(m.calls.recorded, id)
 	}
 }
 
 // reuseResult ends a child with the result of an equal child that has completed after it was dropped.
-func (m *Machine) reuseResult(o *Op) bool {
-	if o.kind != opChild || len(m.answers.results) == 0 {
+func (l *callLog) reuseResult(o *Op) bool {
+	if o.kind != opChild || len(l.answers.results) == 0 {
 		return false
 	}
-	result, ok := m.answers.results[m.hashOf(o)]
+	result, ok := l.answers.results[l.hashOf(o)]
 	if ok {
 		o.resolve(result, nil)
 	}
@@ -224,9 +224,9 @@ func (m *Machine) reuseResult(o *Op) bool {
 
 // waitStart returns the position after which a new wait searches for its event, or 0 for later events only. A wait that
 // replaces or repeats a dropped wait must not miss the events in between.
-func (m *Machine) waitStart(o *Op) (start event.Position) {
-	for seq, since := range m.answers.waitedSince {
-		if seq == o.seq || m.answers.dropped[seq].hash == m.hashOf(o) {
+func (l *callLog) waitStart(o *Op) (start event.Position) {
+	for seq, since := range l.answers.waitedSince {
+		if seq == o.seq || l.answers.dropped[seq].hash == l.hashOf(o) {
 			start = min(cmp.Or(start, since), since)
 		}
 	}
@@ -236,7 +236,7 @@ func (m *Machine) waitStart(o *Op) (start event.Position) {
 // releaseEnded starts the held operations whose dropped calls have ended. It first waits for all dropped children,
 // because a new child may need the id of any of them. The revision is 0 for a new input.
 func (m *Machine) releaseEnded(at event.Revision) {
-	a := &m.answers
+	a := &m.calls.answers
 	for seq := range a.held {
 		answer := a.bySeq[seq]
 		if answer.kind == changes.Child && (at == 0 || answer.otherAt < at) && !slices.Contains(a.ended, seq) {
@@ -250,14 +250,14 @@ func (m *Machine) releaseEnded(at event.Revision) {
 }
 
 // belongsToDropped reports whether an input is about a dropped call.
-func (m *Machine) belongsToDropped(in input) bool {
-	return len(m.answers.held) > 0 && m.answers.held[identityOf(in.data).Seq]
+func (l *callLog) belongsToDropped(in input) bool {
+	return len(l.answers.held) > 0 && l.answers.held[identityOf(in.data).Seq]
 }
 
 // releaseAll is called at a reset, which ends all calls of the old run in the cluster.
 func (m *Machine) releaseAll(at event.Revision) {
-	m.answers.ended = nil
-	for _, seq := range slices.Sorted(maps.Keys(m.answers.held)) {
+	m.calls.answers.ended = nil
+	for _, seq := range slices.Sorted(maps.Keys(m.calls.answers.held)) {
 		m.release(seq, at)
 	}
 }
@@ -265,22 +265,22 @@ func (m *Machine) releaseAll(at event.Revision) {
 // release starts a held operation, unless a later answer drops the call with its number again. The revision is 0 for a
 // new input.
 func (m *Machine) release(seq uint64, at event.Revision) {
-	if !m.answers.held[seq] || at != 0 && at < m.answers.bySeq[seq].otherAt {
+	if !m.calls.answers.held[seq] || at != 0 && at < m.calls.answers.bySeq[seq].otherAt {
 		return
 	}
-	delete(m.answers.held, seq)
-	o := m.ops[seq]
+	delete(m.calls.answers.held, seq)
+	o := m.ops.open[seq]
 	if o == nil || o.state != opHeld {
 		return
 	}
 	if o.data != nil {
-		m.identifyByDigest(o, o.data.digest, o.data.value)
+		m.calls.identifyByDigest(o, o.data.digest, o.data.value)
 	}
 	if o.kind == opStep {
 		o.startTotalTimeout()
-		m.begin(o)
+		m.steps.begin(o)
 		return
 	}
 	o.state = opAsked
-	m.emitOpen(o, o.opened.kind, o.opened.data, o.opened.do)
+	m.recorder.emitOpen(o, o.opened.kind, o.opened.data, o.opened.do)
 }

@@ -49,17 +49,16 @@ func (p *acceptance) read(kind string, e *event.Recorded) {
 
 // droppedCalls returns the recorded calls, such as steps, that the current code has not made. It skips the
 // code's reaction to a retried failure, which the retry drops on purpose.
-func (m *Machine) droppedCalls() (dropped []callID) {
-	u := &m.unfinished
-	if len(u.recorded) == 0 || !m.hashed() {
+func (l *callLog) droppedCalls() (dropped []callID) {
+	if len(l.recorded) == 0 || !l.rules.hashed() {
 		return nil
 	}
-	seen := make(map[ids.Hash]bool, len(u.made))
-	for _, seq := range u.made {
-		seen[m.ids.bySeq[seq].hash] = true
+	seen := make(map[ids.Hash]bool, len(l.made))
+	for _, seq := range l.made {
+		seen[l.ids.bySeq[seq].hash] = true
 	}
-	for _, id := range slices.Backward(u.recorded) {
-		if !seen[id.hash] && !m.followsRetriedFailure(id.at) {
+	for _, id := range slices.Backward(l.recorded) {
+		if !seen[id.hash] && !l.replay.followsRetriedFailure(id.at) {
 			seen[id.hash] = true
 			dropped = append(dropped, id)
 		}
@@ -69,14 +68,14 @@ func (m *Machine) droppedCalls() (dropped []callID) {
 
 // canceledChildren returns the children that an answer has dropped, and that the code has not started again. Their ids
 // are never used again, so only the name and the input identify a new start.
-func (m *Machine) canceledChildren() (children []callID) {
-	for _, seq := range slices.Sorted(maps.Keys(m.answers.dropped)) {
-		was := m.answers.dropped[seq]
+func (l *callLog) canceledChildren() (children []callID) {
+	for _, seq := range slices.Sorted(maps.Keys(l.answers.dropped)) {
+		was := l.answers.dropped[seq]
 		isAgain := func(made uint64) bool {
-			id := m.ids.bySeq[made]
+			id := l.ids.bySeq[made]
 			return made >= seq && id.name == was.name && id.input == was.input
 		}
-		if m.answers.bySeq[seq].kind == changes.Child && !slices.ContainsFunc(m.unfinished.made, isAgain) {
+		if l.answers.bySeq[seq].kind == changes.Child && !slices.ContainsFunc(l.made, isAgain) {
 			children = append(children, was)
 		}
 	}
@@ -85,17 +84,17 @@ func (m *Machine) canceledChildren() (children []callID) {
 
 // findDroppedAtContinuation describes a dropped call that keeps the run from continuing as new. It returns nil for an end
 // that the history already has.
-func (m *Machine) findDroppedAtContinuation() *run.Divergence {
-	p := &m.inputs.protection
-	if !p.on || m.rules() < replayrules.Defaults07 || m.end == nil || m.end.Status != run.Continued || m.endAt != 0 {
+func (l *callLog) findDroppedAtContinuation() *run.Divergence {
+	p := &l.inputs.protection
+	if !p.on || l.rules.version() < replayrules.Defaults07 || l.outcome.end == nil || l.outcome.end.Status != run.Continued || l.outcome.endAt != 0 {
 		return nil
 	}
-	for _, id := range append(m.droppedCalls(), m.canceledChildren()...) {
+	for _, id := range append(l.droppedCalls(), l.canceledChildren()...) {
 		if id.at < p.accepted {
 			continue
 		}
 		call := "call"
-		if name := m.ids.names[id.name]; name != "" {
+		if name := l.ids.names[id.name]; name != "" {
 			call = fmt.Sprintf("step %q", name)
 		}
 		return &run.Divergence{

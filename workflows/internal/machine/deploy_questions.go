@@ -31,11 +31,11 @@ func divergenceDetails(d *run.Divergence) any {
 }
 
 // ask adds a question to d, and the commands that answer it.
-func (m *Machine) ask(d *run.Divergence, calls []changes.Call) {
+func (l *callLog) ask(d *run.Divergence, calls []changes.Call) {
 	run.AskAbout(d, calls)
 	same, other := changes.Choices(calls)
 	answer := func(flag string, names []string) shell.Command {
-		return shell.Edri("workflow answer", m.def.Name).Flag(flag, names...)
+		return shell.Edri("workflow answer", l.def.Name).Flag(flag, names...)
 	}
 	d.Remedy = fmt.Sprintf("if the new code does other work, run: %s", answer("other-work", other))
 	if len(same) > 0 {
@@ -45,13 +45,13 @@ func (m *Machine) ask(d *run.Divergence, calls []changes.Call) {
 
 // findChangedCalls is called at the end of a replay. It asks about the unfinished calls that the code has not made
 // with their recorded names and inputs.
-func (m *Machine) findChangedCalls() *run.Divergence {
-	c := &m.inputs
+func (l *callLog) findChangedCalls() *run.Divergence {
+	c := &l.inputs
 	made := make(map[uint64]askedCall, len(c.asked))
 	inUse := make(map[ids.Hash]bool, len(c.asked))
 	for _, call := range c.asked {
 		made[call.seq] = call
-		inUse[m.ids.bySeq[call.seq].hash] = true
+		inUse[l.ids.bySeq[call.seq].hash] = true
 	}
 	shifted := c.shiftedInputs(made)
 	var d *run.Divergence
@@ -59,10 +59,10 @@ func (m *Machine) findChangedCalls() *run.Divergence {
 	for _, seq := range slices.Sorted(maps.Keys(c.recorded)) {
 		was := c.recorded[seq]
 		call, ok := made[seq]
-		changed := changes.Call{Seq: seq, Kind: changes.Step, Name: m.ids.names[was.name], BeganMs: was.beganMs}
+		changed := changes.Call{Seq: seq, Kind: changes.Step, Name: l.ids.names[was.name], BeganMs: was.beganMs}
 		asked := describe("", nil)
 		switch {
-		case ok && call.id.name == was.name && m.keepsWork(call, was):
+		case ok && call.id.name == was.name && l.keepsWork(call, was):
 			continue
 		case ok && call.id.name == was.name:
 			changed.Kind, changed.Name = call.kind, call.name
@@ -70,13 +70,13 @@ func (m *Machine) findChangedCalls() *run.Divergence {
 				changed.Becomes = call.name
 			}
 			asked = call.String() + " with another input"
-		case m.followsRetriedFailure(was.at), c.protection.failed != nil:
+		case l.replay.followsRetriedFailure(was.at), c.protection.failed != nil:
 			continue // the code's reaction to a failure, which a retry discards
 		case inUse[was.hash]:
 			changed.Moved = true
-		case m.ops[seq] != nil:
-			asked = describe(m.ops[seq].asking(), m.ops[seq].identity())
-			if ok && call.kind == changes.Step && !c.isRecorded(m.ids.bySeq[seq].hash) {
+		case l.ops.open[seq] != nil:
+			asked = describe(l.ops.open[seq].asking(), l.ops.open[seq].identity())
+			if ok && call.kind == changes.Step && !c.isRecorded(l.ids.bySeq[seq].hash) {
 				changed.Becomes = call.name
 			}
 		}
@@ -88,7 +88,7 @@ func (m *Machine) findChangedCalls() *run.Divergence {
 		}
 	}
 	if d != nil {
-		m.ask(d, calls)
+		l.ask(d, calls)
 	}
 	return d
 }
@@ -112,13 +112,13 @@ func (c *callInputs) shiftedInputs(made map[uint64]askedCall) map[uint64]bool {
 }
 
 // keepsWork reports whether a call with its recorded name needs no question about its input.
-func (m *Machine) keepsWork(call askedCall, was callID) bool {
-	if was.at < m.answers.bySeq[call.seq].sameAt {
-		m.recordAsSame(call)
+func (l *callLog) keepsWork(call askedCall, was callID) bool {
+	if was.at < l.answers.bySeq[call.seq].sameAt {
+		l.recordAsSame(call)
 		return true
 	}
 	// The cluster has executed a Send command in the commit that recorded it.
-	return was.input == call.id.input || m.hasResult(call) || call.kind == callKinds[opSend]
+	return was.input == call.id.input || l.hasResult(call) || call.kind == callKinds[opSend]
 }
 
 func (c *callInputs) isRecorded(hash ids.Hash) bool {
@@ -132,18 +132,18 @@ func (c *callInputs) isRecorded(hash ids.Hash) bool {
 
 // AskAtDivergence adds a question to a replay's divergence, if the code differs at an unfinished call.
 func (m *Machine) AskAtDivergence(history iter.Seq2[event.Recorded, error]) error {
-	if m.halt == nil || !m.inputs.protection.on || m.rules() < replayrules.Defaults07 {
+	if m.outcome.halt == nil || !m.calls.inputs.protection.on || m.rules.version() < replayrules.Defaults07 {
 		return nil
 	}
-	d, ok := m.halt.details.(*run.Divergence)
-	if !ok || d.Input != "" || !m.halt.atCall {
+	d, ok := m.outcome.halt.details.(*run.Divergence)
+	if !ok || d.Input != "" || !m.outcome.halt.atCall {
 		return nil
 	}
 	call := recordedCall{Call: changes.Call{Seq: d.Seq}}
 	if d.Seq == 0 { // the code has ended where the history has its next step
-		call.Seq = m.seq + 1
+		call.Seq = m.ops.last + 1
 	}
-	answer := m.answers.bySeq[call.Seq]
+	answer := m.calls.answers.bySeq[call.Seq]
 	for e, err := range history {
 		if err != nil {
 			return fmt.Errorf("read history of run %s: %w", m.run.ID, err)
@@ -155,10 +155,10 @@ func (m *Machine) AskAtDivergence(history iter.Seq2[event.Recorded, error]) erro
 	if !call.open {
 		return nil
 	}
-	if o := m.ops[call.Seq]; o != nil && o.kind != opTimer && callKinds[o.kind] == call.Kind && !m.isSameWork(o, d.Revision) {
+	if o := m.ops.open[call.Seq]; o != nil && o.kind != opTimer && callKinds[o.kind] == call.Kind && !m.calls.isSameWork(o, d.Revision) {
 		call.Becomes = o.name
 	}
-	m.ask(d, []changes.Call{call.Call})
+	m.calls.ask(d, []changes.Call{call.Call})
 	return nil
 }
 

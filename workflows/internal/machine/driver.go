@@ -62,10 +62,10 @@ func NewDriver(def *Definition, of *run.Run, attempts Attempts, clock *clusterti
 // Use gives the driver a machine that has replayed the run's history.
 func (d *Driver) Use(m *Machine) {
 	if d.run.Advance > 0 {
-		m.inheritSteps()
+		m.steps.inheritSteps()
 	}
-	m.blocks = nil // these blocked steps come from the history, so do not report them again
-	d.m, d.endedBefore = m, m.end != nil
+	m.steps.blocks = nil // these blocked steps come from the history, so do not report them again
+	d.m, d.endedBefore = m, m.outcome.end != nil
 	d.warnOfChangedWait()
 }
 
@@ -110,11 +110,11 @@ func (d *Driver) IsDraining() bool { return d.draining }
 
 // IsAtRest reports whether the machine's code goes on, and has got all inputs.
 func (d *Driver) IsAtRest() bool {
-	return d.m != nil && !d.m.halted() && !d.m.call.open && len(d.m.left)+len(d.entries)+len(d.results)+len(d.front) == 0
+	return d.m != nil && !d.m.outcome.halted() && !d.m.call.open && len(d.m.left)+len(d.entries)+len(d.results)+len(d.front) == 0
 }
 
 // RepeatsRefusal reports whether the workflow's code has made records again, after the cluster has refused its records.
-func (d *Driver) RepeatsRefusal() bool { return d.refusedOnce && len(d.m.out) > 0 }
+func (d *Driver) RepeatsRefusal() bool { return d.refusedOnce && len(d.m.recorder.out) > 0 }
 
 // pending is an input that is not in the history yet: a message from the cluster, such as a signal, or a step's
 // result.

@@ -22,7 +22,7 @@ func (d *Driver) Advance(history func() iter.Seq2[event.Recorded, error]) (_ *ru
 	a := d.newAdvance()
 	m.checkStrayGoroutine()
 	switch {
-	case len(m.out) > 0: // first commit the records that earlier inputs have caused
+	case len(m.recorder.out) > 0: // first commit the records that earlier inputs have caused
 	case d.run.Rules >= replayrules.AllInputs:
 		d.callOnce(a)
 	default:
@@ -31,36 +31,36 @@ func (d *Driver) Advance(history func() iter.Seq2[event.Recorded, error]) (_ *ru
 	if d.callsAgain() {
 		return nil, true
 	}
-	if slices.ContainsFunc(m.out, IsStart) && !d.attempts.Pin() {
+	if slices.ContainsFunc(m.recorder.out, IsStart) && !d.attempts.Pin() {
 		d.Drain()
 	}
 	var more bool
-	a.Records, more = m.take(d.recordable(), &a.Effects)
-	if m.end != nil && m.end.Status != run.Continued && d.run.Rules >= replayrules.AllInputs {
+	a.Records, more = m.recorder.take(d.recordable(), &a.Effects)
+	if m.outcome.end != nil && m.outcome.end.Status != run.Continued && d.run.Rules >= replayrules.AllInputs {
 		a.Strict = !d.endedBefore
 	}
 	switch {
 	case more:
 		a.Busy = true
-	case m.halt != nil:
+	case m.outcome.halt != nil:
 		d.reportHalt(a, history)
-	case m.end != nil && d.sendAhead(a):
+	case m.outcome.end != nil && d.sendAhead(a):
 		a.Busy = true
-	case m.end != nil:
+	case m.outcome.end != nil:
 		d.insistOnEnd(a)
 	default:
-		a.Busy = m.underway > 0 || m.call.open
-		m.stillBlocks()
-		if len(m.blocks) > 0 {
-			a.Block = &run.Block{Reason: reasonStepFailed, Details: run.MustMarshal(m.blocks)}
-			m.blocks = nil
+		a.Busy = m.steps.underway > 0 || m.call.open
+		m.steps.stillBlocks()
+		if len(m.steps.blocks) > 0 {
+			a.Block = &run.Block{Reason: reasonStepFailed, Details: run.MustMarshal(m.steps.blocks)}
+			m.steps.blocks = nil
 		}
 	}
 	if !more || d.draining {
 		d.recordIDs(a)
 		d.noteChangedInputs(a)
 	}
-	if last := lastEventOf(a.Records); more && last != nil && m.rules() >= replayrules.Defaults07 {
+	if last := lastEventOf(a.Records); more && last != nil && m.rules.version() >= replayrules.Defaults07 {
 		last.AddWords(ids.MoreFollows)
 	}
 	if len(a.Records) == 0 && len(a.Carry) == 0 && a.Block == nil && !d.beginsByWaiting(a) {
@@ -68,9 +68,9 @@ func (d *Driver) Advance(history func() iter.Seq2[event.Recorded, error]) (_ *ru
 		d.batch = nil
 		return nil, false
 	}
-	d.unreceived, d.unreceivedBytes = m.unreceived()
+	d.unreceived, d.unreceivedBytes = m.inbox.unreceived()
 	a.Unreceived, a.UnreceivedBytes = d.unreceived, d.unreceivedBytes
-	a.Unread = m.unreadByName()
+	a.Unread = m.inbox.unreadByName()
 	a.Signals = m.awaitedSignals()
 	d.reportUnfinished(a)
 	return a, false
@@ -81,13 +81,13 @@ func (d *Driver) Advance(history func() iter.Seq2[event.Recorded, error]) (_ *ru
 // runs the step. But if later records must not be lost, this worker records the start and runs the step itself.
 func (d *Driver) recordable() int {
 	m := d.m
-	if !d.draining || d.announced || d.attempts.Len()+len(d.results)+len(d.front)+len(m.blocks) > 0 || m.halted() || m.call.open {
-		return len(m.out)
+	if !d.draining || d.announced || d.attempts.Len()+len(d.results)+len(d.front)+len(m.steps.blocks) > 0 || m.outcome.halted() || m.call.open {
+		return len(m.recorder.out)
 	}
-	if start := slices.IndexFunc(m.out, IsStart); start >= m.fed {
+	if start := slices.IndexFunc(m.recorder.out, IsStart); start >= m.recorder.fed {
 		return start
 	}
-	return len(m.out)
+	return len(m.recorder.out)
 }
 
 func IsStart(r run.Record) bool { return r.Kind == run.KindStepStarted }
@@ -95,7 +95,7 @@ func IsStart(r run.Record) bool { return r.Kind == run.KindStepStarted }
 // beginsByWaiting reports whether the worker must send its first commit for a run even without history records. Until
 // that commit, the cluster assumes that the run is busy, and does not know which signals the run waits for.
 func (d *Driver) beginsByWaiting(a *run.Advance) bool {
-	if d.run.Advance > 0 || d.m.halted() {
+	if d.run.Advance > 0 || d.m.outcome.halted() {
 		return false
 	}
 	return !a.Busy || len(d.m.awaitedSignals()) > 0
@@ -106,14 +106,14 @@ func (d *Driver) beginsByWaiting(a *run.Advance) bool {
 // wait for the next commit.
 func (d *Driver) callOnce(a *run.Advance) {
 	m := d.m
-	if m.halted() || !m.call.open && len(m.left)+len(d.front)+len(d.entries)+len(d.results) == 0 {
+	if m.outcome.halted() || !m.call.open && len(m.left)+len(d.front)+len(d.entries)+len(d.results) == 0 {
 		return
 	}
 	isAgain := len(m.left) > 0
 	// After a refusal, the code gets all inputs at once. Otherwise it could again end before it has seen them.
 	keepsOrder := len(d.front) == 0
 	m.callAt(d.clock.Now())
-	for bytes := 0; m.halt == nil; {
+	for bytes := 0; m.outcome.halt == nil; {
 		if keepsOrder && d.nextOvertakesUpdate() {
 			isAgain = false
 			break
@@ -168,7 +168,7 @@ func EndOf(a *run.Advance) *run.End {
 // fail the run after a panic if Options.PanicFails is set. A paused run is marked as busy, so that a worker
 // runs its code after a resume even without a new input.
 func (d *Driver) reportHalt(a *run.Advance, history func() iter.Seq2[event.Recorded, error]) {
-	f := d.m.halt
+	f := d.m.outcome.halt
 	if f.reason == reasonDivergence && !f.keepsInputs {
 		// The code may differ at inputs that the replay has left for this call, as after a retry. If the history cannot be
 		// read, the pause only lacks its question.
@@ -178,7 +178,7 @@ func (d *Driver) reportHalt(a *run.Advance, history func() iter.Seq2[event.Recor
 	if f.reason == ReasonPanic && d.def.Options.PanicFails {
 		e := run.ToError(f.err)
 		a.Records = append(a.Records, run.Record{
-			Kind: run.KindFailed, Time: d.m.now, Data: run.MustMarshal(run.EndRecord{Error: e}),
+			Kind: run.KindFailed, Time: d.m.clock.now, Data: run.MustMarshal(run.EndRecord{Error: e}),
 			Do: run.End{Status: run.Failed, Err: e, Insist: true},
 		})
 		return

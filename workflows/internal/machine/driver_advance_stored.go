@@ -8,7 +8,7 @@ import "github.com/edri-io/edri/internal/format/run"
 
 // callEach calls the workflow's code separately for each waiting input, as replayrules.EachInput requires.
 func (d *Driver) callEach(a *run.Advance) {
-	for bytes := 0; !d.m.halted() && d.hasRoom(bytes); {
+	for bytes := 0; !d.m.outcome.halted() && d.hasRoom(bytes); {
 		n, ok := d.giveNext(a)
 		if !ok {
 			return

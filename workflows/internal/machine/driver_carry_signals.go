@@ -49,7 +49,7 @@ func (d *Driver) sendAhead(a *run.Advance) bool {
 		a.Records[last].Do = end
 		return false
 	}
-	d.m.out = a.Records[last:]
+	d.m.recorder.out = a.Records[last:]
 	a.Records = a.Records[:last:last]
 	if last == 0 {
 		n := max(1, within(ahead[d.ahead:], run.MaxCarry, run.MaxCarryBytes))
@@ -59,10 +59,10 @@ func (d *Driver) sendAhead(a *run.Advance) bool {
 }
 
 // unreceived returns the number and the approximate size of the signals that the workflow's code has not received.
-func (m *Machine) unreceived() (signals, bytes int) {
-	for i := range m.unread {
-		s := run.Signal{Name: m.unread[i].Name, Input: m.unread[i].Input}
+func (box *inbox) unreceived() (signals, bytes int) {
+	for i := range box.unread {
+		s := run.Signal{Name: box.unread[i].Name, Input: box.unread[i].Input}
 		bytes += run.SignalSize(&s)
 	}
-	return len(m.unread), bytes
+	return len(box.unread), bytes
 }

@@ -30,7 +30,9 @@ func (d *Driver) nextOvertakesUpdate() bool {
 }
 
 // hasRoom reports whether the run's next commit has room for another input.
-func (d *Driver) hasRoom(bytes int) bool { return len(d.m.out) < maxFedRecords && bytes < maxFedBytes }
+func (d *Driver) hasRoom(bytes int) bool {
+	return len(d.m.recorder.out) < maxFedRecords && bytes < maxFedBytes
+}
 
 // giveNext gives the workflow's code the next input, if there is one, and returns how many bytes the input
 // adds to the run's next commit.
@@ -43,15 +45,15 @@ func (d *Driver) giveNext(a *run.Advance) (bytes int, ok bool) {
 		}
 		d.batch = append(d.batch, p)
 	}
-	before := len(d.m.out)
+	before := len(d.m.recorder.out)
 	if p.entry != nil {
 		d.giveEntry(p.entry)
 	} else {
 		d.giveResult(p.result, a)
 		bytes = run.EffectsSize(&p.result.Effects)
 	}
-	for i := range d.m.out[before:] {
-		bytes += d.m.out[before+i].Size()
+	for i := range d.m.recorder.out[before:] {
+		bytes += d.m.recorder.out[before+i].Size()
 	}
 	return bytes, true
 }
@@ -95,7 +97,7 @@ func (d *Driver) giveEntry(e *run.Entry) {
 // giveResult passes the result or the heartbeat of a step's attempt to the workflow's code. It does nothing
 // if the run no longer waits for that attempt.
 func (d *Driver) giveResult(res *Result, a *run.Advance) {
-	o := d.m.ops[res.Seq]
+	o := d.m.ops.open[res.Seq]
 	if o == nil || o.kind != opStep || o.state != opAsked || o.attempt != res.Attempt {
 		return
 	}
@@ -111,7 +113,7 @@ func (d *Driver) giveResult(res *Result, a *run.Advance) {
 		record.Time = at // so the time that the workflow's code sees needs no separate record
 	}
 	switch {
-	case res.GoesOn && res.Suspect == "" && d.m.events >= maxHeartbeatEvents:
+	case res.GoesOn && res.Suspect == "" && d.m.recorder.events >= maxHeartbeatEvents:
 		return
 	case res.GoesOn:
 		record.Kind, rec.Heartbeat = run.KindStepHeartbeat, res.Heartbeat
@@ -124,9 +126,9 @@ func (d *Driver) giveResult(res *Result, a *run.Advance) {
 		record.Do = failStep(&rec, o, res)
 		rec.Error = withLargeResultsAdvice(rec.Error, o)
 		if record.Do == nil && !rec.Blocks {
-			rec.Asked = d.m.seq
+			rec.Asked = d.m.ops.last
 		}
-		if timer, ok := record.Do.(run.SetTimer); ok && o.step.Options.Retry.Attempts == 0 && d.m.events >= maxAskedEvents {
+		if timer, ok := record.Do.(run.SetTimer); ok && o.step.Options.Retry.Attempts == 0 && d.m.recorder.events >= maxAskedEvents {
 			// The history is nearly full. Keep retrying the step, but do not record its failures.
 			d.repeat(o, res, timer.After, time.Time{})
 			return
@@ -137,7 +139,7 @@ func (d *Driver) giveResult(res *Result, a *run.Advance) {
 	record.Data = o.stepData(&rec)
 	d.m.give(input{kind: record.Kind, time: record.Time, step: &rec, record: &record})
 	if rec.Blocks {
-		d.m.blocks = append(d.m.blocks, stepBlocked{o.seq, o.name, rec.Error})
+		d.m.steps.blocks = append(d.m.steps.blocks, stepBlocked{o.seq, o.name, rec.Error})
 	}
 }
 
@@ -160,7 +162,7 @@ func failStep(rec *run.StepRecord, o *Op, res *Result) run.Command {
 	}
 	final := rec.Error.Final || slices.Contains(options.Retry.NonRetryable, rec.Error.Type)
 	switch {
-	case o.m.settles() && refusesResultOf(res.Err, o):
+	case o.m.rules.settles() && refusesResultOf(res.Err, o):
 		rec.Error, rec.Blocks, rec.Heartbeat = res.Err, true, res.Heartbeat // no code could undo the step's work
 	case o.canceled:
 		rec.Blocks = res.Pauses && refusesResultOf(rec.Error, o)

@@ -54,7 +54,7 @@ func (d *Driver) RedoEntriesFirst() {
 }
 
 // CanRedoEnd reports whether the workflow's code has ended, and RedoEnd was not tried yet.
-func (d *Driver) CanRedoEnd() bool { return d.m != nil && d.m.end != nil && !d.insist }
+func (d *Driver) CanRedoEnd() bool { return d.m != nil && d.m.outcome.end != nil && !d.insist }
 
 // RedoEnd is called if the cluster has refused to end a run, because unread inputs, such as signals, are waiting.
 // After a replay, the workflow's code gets these inputs before the step results that made it end.

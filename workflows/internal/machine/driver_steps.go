@@ -68,8 +68,8 @@ type DueStep struct {
 func (d *Driver) dueStep(o *Op) DueStep {
 	m := d.m
 	s := DueStep{
-		Seq: o.seq, Attempt: o.attempt, Call: o.step, IDs: m.effectIDs(o), Memo: m.begun.Memo, Around: m.def.Options.Around,
-		Asked: o.asked, Before: o.heartbeat, Canceled: o.canceled, TimedOut: o.timedOut, Unrecorded: len(m.ids.unrecorded) > 0,
+		Seq: o.seq, Attempt: o.attempt, Call: o.step, IDs: m.calls.effectIDs(o), Memo: m.begun.Memo, Around: m.def.Options.Around,
+		Asked: o.asked, Before: o.heartbeat, Canceled: o.canceled, TimedOut: o.timedOut, Unrecorded: len(m.calls.ids.unrecorded) > 0,
 	}
 	if d.triesSuspects() {
 		s.Losses, s.Suspect, s.Blamed, s.MayHaveBegun = o.suspicion.losses, o.isSuspect(), o.suspicion.blames > 0, o.mayHaveBegun()
@@ -88,14 +88,14 @@ func (d *Driver) repeat(o *Op, failed *Result, after time.Duration, firstBegan t
 	d.attempts.Begin(s)
 }
 
-// StartAndCancelSteps starts and cancels the steps for which the workflow's code has requested it (machine.todo). It
+// StartAndCancelSteps starts and cancels the steps for which the workflow's code has requested it (stepStates.todo). It
 // reports whether another commit is due, for example because a step has failed at once.
 func (d *Driver) StartAndCancelSteps() (again bool) {
 	d.attempts.TellCommitted()
-	todo := d.m.todo
-	d.m.todo, d.announced = nil, false
-	if d.m.resolved {
-		d.attempts.DropUnless(func(seq uint64) bool { return d.m.ops[seq] != nil }) // an operator has set their results
+	todo := d.m.steps.todo
+	d.m.steps.todo, d.announced = nil, false
+	if d.m.steps.resolved {
+		d.attempts.DropUnless(func(seq uint64) bool { return d.m.ops.open[seq] != nil }) // an operator has set their results
 	}
 	for _, o := range todo {
 		if o.done || o.state != opAsked {
@@ -111,16 +111,16 @@ func (d *Driver) StartAndCancelSteps() (again bool) {
 		case o.canceled:
 			d.results = append(d.results, d.resultOf(o, run.Cancellation(NotUnderWay)))
 			again = true
-		case o.step.Once() && len(d.m.out) > 0:
+		case o.step.Once() && len(d.m.recorder.out) > 0:
 			// The step must wait until its start is recorded; see recordable.
-			d.m.todo = append(d.m.todo, o)
+			d.m.steps.todo = append(d.m.steps.todo, o)
 		case d.draining && !o.step.Once():
 			// Leave the step to the next worker. An at-most-once step must run here, because its start is recorded.
 		default:
 			d.attempts.Begin(d.dueStep(o))
 		}
 	}
-	if len(d.m.ids.unrecorded) == 0 {
+	if len(d.m.calls.ids.unrecorded) == 0 {
 		d.attempts.ReleaseHeld()
 	}
 	return again || d.idsDue

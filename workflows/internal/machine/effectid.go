@@ -16,8 +16,8 @@ type effectIDs struct {
 	number, seq uint64 // the run's number and the call's number, from which older runs make their ids
 }
 
-func (m *Machine) effectIDs(o *Op) effectIDs {
-	return effectIDs{hashed: m.hashed(), Hash: m.hashOf(o), number: cmp.Or(m.ids.number, m.run.Number), seq: o.seq}
+func (l *callLog) effectIDs(o *Op) effectIDs {
+	return effectIDs{hashed: l.rules.hashed(), Hash: l.hashOf(o), number: cmp.Or(l.ids.number, l.run.Number), seq: o.seq}
 }
 
 // Step returns the effect id of a step; see EffectID.
@@ -46,32 +46,32 @@ func (e effectIDs) Run(index int) string {
 // withIDs adds the ids that a command needs: Start.Cause if it starts a run, or the event id if it sends an event.
 //
 // Older runs make their effect ids from counters. For them the cluster sets the cause, as it did when they began.
-func (m *Machine) withIDs(o *Op, do run.Command) run.Command {
+func (l *callLog) withIDs(o *Op, do run.Command) run.Command {
 	switch c := do.(type) {
 	case run.StartChild:
-		if m.hashed() {
-			c.Start.Cause = m.hashOf(o).String()
+		if l.rules.hashed() {
+			c.Start.Cause = l.hashOf(o).String()
 		}
 		return c
 	case run.SendRequest:
-		hash := m.hashOf(o)
-		if m.hashed() {
+		hash := l.hashOf(o)
+		if l.rules.hashed() {
 			c.Call = hash[:]
-			c.Event.ID = m.effectIDs(o).Event(strconv.Itoa(o.attempt))
+			c.Event.ID = l.effectIDs(o).Event(strconv.Itoa(o.attempt))
 		}
 		return c
 	case run.AwaitEvent:
-		c.After = cmp.Or(c.After, m.waitStart(o))
+		c.After = cmp.Or(c.After, l.waitStart(o))
 		return c
 	case run.Send:
-		if c.Start != nil && c.Start.Cause == "" && m.hashed() {
+		if c.Start != nil && c.Start.Cause == "" && l.rules.hashed() {
 			start := *c.Start
-			start.Cause = m.hashOf(o).String()
+			start.Cause = l.hashOf(o).String()
 			c.Start = &start
 		}
 		if c.Later != nil {
 			later := *c.Later
-			later.Event.ID = m.effectIDs(o).Event("later")
+			later.Event.ID = l.effectIDs(o).Event("later")
 			c.Later = &later
 		}
 		return c

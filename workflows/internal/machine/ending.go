@@ -5,12 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 
 	"github.com/edri-io/edri/internal/base/lossless"
-	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
-	"github.com/edri-io/edri/internal/format/run/unfinished"
 )
 
 // ContinueAsNew implements workflows.ContinueAsNew.
@@ -33,67 +30,9 @@ func isJoined(err error) bool {
 	return len(inner) > 1 || len(inner) == 1 && isJoined(inner[0])
 }
 
-// Compensate implements workflows.Compensate.
-func Compensate(ctx Context, undo func(Context) error) {
-	m := ctx.s.m
-	m.enterChanging()
-	m.undo = append(m.undo, undo)
-	m.unfinished.add(unfinished.CompensationOwed, "", 1)
-	m.co.leaveIfAbandoned() // the worker reports the owed compensations even if the code gets stuck next
-}
-
-// compensate calls the functions given to Compensate, the last first, and returns the run's
-// error.
-func (m *Machine) compensate(err error) error {
-	failed := m.undoAll()
-	if m.hasBranches() {
-		// Only now do coroutines stop waiting for child runs that were left running. A child that completes
-		// during the first compensations may need its own compensation.
-		m.branches.released = true
-		failed = append(failed, m.undoAll()...)
-	}
-	if len(failed) == 0 {
-		return err
-	}
-	return run.WithSuffix(err, fmt.Sprintf("; compensation: %v", errors.Join(failed...)))
-}
-
-// undoAll stops the run's other coroutines and calls the compensations, until no new compensations are registered.
-func (m *Machine) undoAll() (failed []error) {
-	m.stopBranches()
-	m.forgetCaught()
-	for len(m.undo) > 0 && (!m.undoing || m.adopts(replayrules.ChangeCleanup)) {
-		if !m.undoing {
-			m.undoing, m.beforeUndo = true, m.seq
-		}
-		undo := m.undo
-		m.undo = nil
-		for _, f := range slices.Backward(undo) {
-			m.co.leaveIfAbandoned()
-			before := m.seq
-			err := f(Context{&scope{m: m}})
-			m.co.leaveIfAbandoned()
-			m.awaitCompensation(before)
-			if err != nil {
-				failed = append(failed, err)
-				m.unfinished.add(unfinished.CompensationFailed, "", 1)
-			}
-			m.unfinished.add(unfinished.CompensationOwed, "", -1)
-		}
-		m.stopBranches()
-	}
-	return failed
-}
-
-// hasCompensated reports whether a compensation has asked for any work.
-func (m *Machine) hasCompensated() bool { return m.undoing && m.seq > m.beforeUndo }
-
-// compensates reports whether the code asked for the operation after the compensations had begun.
-func (o *Op) compensates() bool { return o.m.undoing && o.seq > o.m.beforeUndo }
-
 // finish ends the run.
 func (m *Machine) finish(result json.RawMessage, err error, next *run.Continuation) {
-	if m.holdEnd(func() { m.finish(result, err, next) }) {
+	if m.calls.holdEnd(func() { m.finish(result, err, next) }) {
 		return
 	}
 	end := &run.End{Status: run.Completed, Result: result}
@@ -101,7 +40,7 @@ func (m *Machine) finish(result json.RawMessage, err error, next *run.Continuati
 	switch {
 	case next != nil:
 		if isJoined(err) && !m.replay.expects() {
-			m.refuseCode(run.Invalid("the workflow has returned ContinueAsNew joined with another error, which the next run would lose: "+
+			m.outcome.refuseCode(run.Invalid("the workflow has returned ContinueAsNew joined with another error, which the next run would lose: "+
 				"handle that error, or return it alone: %v", err))
 			return
 		}
@@ -110,25 +49,25 @@ func (m *Machine) finish(result json.RawMessage, err error, next *run.Continuati
 		if err == nil {
 			kind, record = run.KindContinued, run.EndRecord{Input: input}
 			end = &run.End{Status: run.Continued, Next: &run.Start{Type: m.def.Name, Version: next.Version, Input: input}}
-			for _, s := range m.unread {
+			for _, s := range m.inbox.unread {
 				end.Signals = append(end.Signals, run.Signal{Name: s.Name, Input: s.Input})
 			}
 			break
 		}
-		m.noteUnsentEnd(err)
+		m.oversize.noteUnsentEnd(err)
 		fallthrough
 	case err != nil:
 		e := run.ToRecorded(err)
 		kind, record = run.KindFailed, run.EndRecord{Error: e}
 		end = &run.End{Status: run.Failed, Err: e}
-		if m.cancelled && e.Type == run.ErrorCanceled {
+		if m.settling.cancelled && e.Type == run.ErrorCanceled {
 			kind, end.Status = run.KindCanceled, run.Canceled
 		}
-		record.Compensated = m.hasCompensated()
+		record.Compensated = m.compensations.hasCompensated()
 	}
 	m.co.leaveIfAbandoned()
-	m.endAt = m.emit(kind, run.MustMarshal(record), *end)
-	m.end = end
+	m.outcome.endAt = m.recorder.emit(kind, run.MustMarshal(record), *end)
+	m.outcome.end = end
 }
 
 // acceptsInput reports whether the run may continue as new with a value of the type, which is nil for a nil value.
@@ -147,7 +86,7 @@ func (m *Machine) nextInput(next *run.Continuation) (json.RawMessage, error) {
 	if next.Version == 0 && reflect.TypeOf(next.Input) != m.def.input {
 		reader = lossless.Untyped
 	}
-	input, err := m.encodeSent("input to continue with", next.Input, reader)
+	input, err := m.values.encodeSent("input to continue with", next.Input, reader)
 	if size := len(input) + len(m.begun.Memo); err == nil && size > run.MaxPayload {
 		return nil, run.TooLarge("input to continue with, and the memo that goes along", size, run.MaxPayload)
 	}

@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"slices"
 	"time"
 
 	"github.com/edri-io/edri/internal/format/replayrules"
@@ -30,8 +29,18 @@ type branches struct {
 	stopping bool
 	before   uint64      // number of the last operation that began before the run stopped its coroutines
 	grace    *Op         // the timer for cleanupGrace, or nil if it is not set
-	released bool        // coroutines no longer wait for child runs that machine.spares left running
+	released bool        // coroutines no longer wait for child runs that branches.spares left running
 	until    func() bool // the condition that the main coroutine waits for, or nil
+
+	// The parts of the machine that it uses.
+	arrivals *arrivals
+	co       *coroutines
+	ops      *opTable
+	outcome  *outcome
+	recorder *recorder
+	root     *scope
+	rules    *rules
+	settling *settling
 }
 
 // activity says what the remaining coroutines of an ending run are doing.
@@ -47,24 +56,24 @@ const (
 // their cleanup.
 func (m *Machine) stopBranches() {
 	b := &m.branches
-	if !(m.hasBranches() || m.settles() && m.hasOp((*Op).needsStop)) || !m.adopts(replayrules.ChangeCleanup) {
-		m.awaitCanceledChildren()
+	if !(m.co.hasBranches() || m.rules.settles() && m.ops.hasOp((*Op).needsStop)) || !m.recorder.adopts(replayrules.ChangeCleanup) {
+		m.branches.awaitCanceledChildren()
 		return
 	}
 	b.stopping = true
 	m.oversize.cleanup = true
 	if b.before == 0 {
-		b.before = m.seq
+		b.before = m.ops.last
 	}
 	m.root.cancel(run.Cancellation("the workflow's function has failed"))
-	m.awaitBranches(func() bool { return m.activity() != branchesWork })
-	if m.activity() == branchesWait && b.grace == nil {
+	m.branches.awaitBranches(func() bool { return m.branches.activity() != branchesWork })
+	if m.branches.activity() == branchesWait && b.grace == nil {
 		b.grace = m.setTimer(&scope{m: m}, cleanupGrace)
 	}
-	m.awaitBranches(func() bool { return m.activity() == branchesDone })
-	m.awaitCanceledChildren()
+	m.branches.awaitBranches(func() bool { return m.branches.activity() == branchesDone })
+	m.branches.awaitCanceledChildren()
 	b.stopping = false
-	if !m.cancelled {
+	if !m.settling.cancelled {
 		m.root.err = nil // a compensation may use the function's context
 	}
 }
@@ -73,28 +82,23 @@ func (m *Machine) stopBranches() {
 //
 // The second condition matters if a timer and a later result arrived together. The result's operation has then
 // ended, but the coroutine that waits for it has not been woken yet (see machine_arrival_order.go).
-func (m *Machine) awaitBranches(cond func() bool) {
-	m.whenAllWait(cond)
-	unheard := max(m.arrivals.resolved, m.root.phase) > m.arrivals.reached
-	if unheard && m.hasBranches() && m.adopts(changeLateResults) {
-		m.whenAllWait(func() bool { return m.arrivals.allReached() && cond() })
+func (b *branches) awaitBranches(cond func() bool) {
+	b.whenAllWait(cond)
+	unheard := max(b.arrivals.resolved, b.root.phase) > b.arrivals.reached
+	if unheard && b.co.hasBranches() && b.recorder.adopts(changeLateResults) {
+		b.whenAllWait(func() bool { return b.arrivals.allReached() && cond() })
 	}
 }
 
-func (m *Machine) hasBranches() bool {
-	// Skip the first coroutine, which runs the workflow's function.
-	return slices.ContainsFunc(m.co.list[1:], func(co *coroutine) bool { return !co.done })
-}
-
-func (m *Machine) activity() activity {
-	b, found := &m.branches, branchesDone
-	if !m.hasBranches() {
-		if m.settles() && m.hasOp((*Op).isStopping) {
+func (b *branches) activity() activity {
+	found := branchesDone
+	if !b.co.hasBranches() {
+		if b.rules.settles() && b.ops.hasOp((*Op).isStopping) {
 			return branchesWork
 		}
 		return found
 	}
-	for _, o := range m.ops {
+	for _, o := range b.ops.open {
 		switch {
 		case o.canceled:
 			return branchesWork
@@ -112,11 +116,11 @@ func (m *Machine) activity() activity {
 
 // spares reports whether o is a child run that a failing run does not cancel. The child's close policy then
 // decides what happens to it.
-func (m *Machine) spares(o *Op) bool {
-	if o.kind == opChild && m.branches.stopping && o.seq <= m.branches.before && o.onClose() != run.CloseCancel && o.onClose() != run.CloseDefault {
+func (b *branches) spares(o *Op) bool {
+	if o.kind == opChild && b.stopping && o.seq <= b.before && o.onClose() != run.CloseCancel && o.onClose() != run.CloseDefault {
 		o.spared = true
 	}
-	o.spared = o.spared && !m.cancelled
+	o.spared = o.spared && !b.settling.cancelled
 	return o.spared
 }
 
@@ -136,17 +140,17 @@ func (o *Op) onClose() run.ClosePolicy {
 }
 
 // whenAllWait suspends the main coroutine until all other coroutines are waiting and cond holds.
-func (m *Machine) whenAllWait(cond func() bool) {
-	m.branches.until = cond
-	m.co.current.park(func() bool { return m.branches.until == nil })
+func (b *branches) whenAllWait(cond func() bool) {
+	b.until = cond
+	b.co.current.park(func() bool { return b.until == nil })
 }
 
 // runCoroutines lets Go code run until it waits.
-func (m *Machine) runCoroutines() {
-	m.co.turn(m.halted)
-	for b := &m.branches; !m.co.stuck && !m.halted() && b.until != nil && b.until(); {
+func (b *branches) runCoroutines() {
+	b.co.turn(b.outcome.halted)
+	for !b.co.stuck && !b.outcome.halted() && b.until != nil && b.until() {
 		b.until = nil
-		m.co.turn(m.halted)
+		b.co.turn(b.outcome.halted)
 	}
 }
 

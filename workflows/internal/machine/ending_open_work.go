@@ -19,35 +19,16 @@ const defaultGracePeriod = time.Minute
 
 // settling is the state of a run that is ending.
 type settling struct {
-	timedOut bool // the run has exceeded its timeout, so its function cannot succeed any more
+	cancelled bool // the run was asked to end
+	timedOut  bool // the run has exceeded its timeout, so its function cannot succeed any more
 	// returned is true if a Go function has succeeded. Its branches then see no signals, because they could no longer
 	// change the result or the next run's input.
 	returned bool
 	grace    *Op // the timer that limits the wait after a success, or nil
 }
 
-// settles reports whether the run waits for its open work when it ends. Runs with older rules do not.
-func (m *Machine) settles() bool { return m.rules() >= replayrules.Defaults07 }
-
 func (d *Definition) gracePeriod() time.Duration {
 	return cmp.Or(d.Options.GracePeriod, defaultGracePeriod)
-}
-
-// currentBranch returns the future of the running coroutine, or nil if Go has not started that coroutine.
-func (m *Machine) currentBranch() *Op {
-	if m.co.current == nil {
-		return nil
-	}
-	return m.co.current.branch
-}
-
-func (m *Machine) hasOp(f func(*Op) bool) bool {
-	for _, o := range m.ops {
-		if f(o) {
-			return true
-		}
-	}
-	return false
 }
 
 // isOwed reports whether an open operation is work that the code still wants to be done.
@@ -71,16 +52,16 @@ func (o *Op) isStopping() bool { return o.canceled && (o.kind == opChild || !o.h
 
 // awaitOpenWork is called when a Go function has succeeded. It waits for the work that is owed.
 func (m *Machine) awaitOpenWork() {
-	if !m.settles() || !m.hasBranches() && !m.hasOp((*Op).isOwed) {
+	if !m.rules.settles() || !m.co.hasBranches() && !m.ops.hasOp((*Op).isOwed) {
 		return
 	}
 	m.settling.returned = true
-	m.whenAllWait(m.arrivals.allReached)
-	if !m.hasOp((*Op).isOwed) {
+	m.branches.whenAllWait(m.arrivals.allReached)
+	if !m.ops.hasOp((*Op).isOwed) {
 		return
 	}
 	grace := m.beginGrace()
-	m.whenAllWait(func() bool { return grace.isReady() || m.arrivals.allReached() && !m.hasOp((*Op).isOwed) })
+	m.branches.whenAllWait(func() bool { return grace.isReady() || m.arrivals.allReached() && !m.ops.hasOp((*Op).isOwed) })
 }
 
 // beginGrace sets the timer that limits the wait for open work. Updates go to the next run from now on.
@@ -88,10 +69,10 @@ func (m *Machine) beginGrace() *Op {
 	o, period := m.open(&scope{m: m}, opTimer, ""), m.def.gracePeriod()
 	m.settling.grace = o
 	if o.done { // the run has reached a limit
-		m.listOverdueWork()
+		m.unfinished.listOverdueWork()
 		return o
 	}
-	m.emitOpen(o, run.KindTimerSet, run.MustMarshal(run.TimerRecord{Seq: o.seq, For: period.String(), Grace: true}), run.SetTimer{Seq: o.seq, After: period})
+	m.recorder.emitOpen(o, run.KindTimerSet, run.MustMarshal(run.TimerRecord{Seq: o.seq, For: period.String(), Grace: true}), run.SetTimer{Seq: o.seq, After: period})
 	return o
 }
 
@@ -99,8 +80,8 @@ func (m *Machine) beginGrace() *Op {
 //
 // It does not leave the list to the end, because a result may arrive together with the timer. The branch that
 // waits for that result is still cut off.
-func (m *Machine) listOverdueWork() {
-	for _, o := range m.ops {
+func (u *unfinishedWork) listOverdueWork() {
+	for _, o := range u.ops.open {
 		kind := unfinished.CallInterrupted
 		switch {
 		case !o.isOwed():
@@ -114,25 +95,27 @@ func (m *Machine) listOverdueWork() {
 			kind = unfinished.StepNotBegun
 		}
 		o.overdue = true
-		m.unfinished.add(kind, o.name, 1)
+		u.add(kind, o.name, 1)
 	}
 }
 
 // awaitCompensation waits for the work that a compensation has begun and not awaited. It takes the number of the last
 // operation before that compensation.
-func (m *Machine) awaitCompensation(before uint64) {
+func (b *branches) awaitCompensation(before uint64) {
 	isOpen := func(o *Op) bool { return o.seq > before && o.isOwed() }
-	if m.settles() && m.hasBranches() || m.hasOp(isOpen) && m.adoptsEndings() {
-		m.whenAllWait(func() bool { return m.arrivals.allReached() && !m.hasOp(isOpen) })
+	if b.rules.settles() && b.co.hasBranches() || b.ops.hasOp(isOpen) && b.recorder.adoptsEndings() {
+		b.whenAllWait(func() bool { return b.arrivals.allReached() && !b.ops.hasOp(isOpen) })
 	}
 }
 
 // awaitCanceledChildren lets a canceled run wait for the children that its end would terminate during their cleanup.
-func (m *Machine) awaitCanceledChildren() {
+func (b *branches) awaitCanceledChildren() {
 	cleansUp := func(o *Op) bool { return o.canceled && o.awaited && o.onClose() == run.CloseTerminate }
-	if m.cancelled && m.hasOp(cleansUp) && m.adoptsEndings() {
-		m.whenAllWait(func() bool { return !m.hasOp(cleansUp) })
+	if b.settling.cancelled && b.ops.hasOp(cleansUp) && b.recorder.adoptsEndings() {
+		b.whenAllWait(func() bool { return !b.ops.hasOp(cleansUp) })
 	}
 }
 
-func (m *Machine) adoptsEndings() bool { return m.settles() || m.adopts(replayrules.ChangeEndings) }
+func (rec *recorder) adoptsEndings() bool {
+	return rec.rules.settles() || rec.adopts(replayrules.ChangeEndings)
+}

@@ -48,7 +48,7 @@ func NewTimeout(which string, last *run.Error) *run.Error {
 // childError returns a child's error as the parent's code gets it.
 func (m *Machine) childError(err error) error {
 	e, _ := err.(*run.Error)
-	if e == nil || len(e.Wrapped) == 0 || m.rules() >= replayrules.Defaults07 {
+	if e == nil || len(e.Wrapped) == 0 || m.rules.version() >= replayrules.Defaults07 {
 		return err
 	}
 	return run.ChildError(e, m)
@@ -60,5 +60,5 @@ func (m *Machine) ShowsMatch(change string) bool {
 	if m.co.closing.Load() || !onCoroutine() || m.enter().readOnly {
 		return true
 	}
-	return m.adopts(change)
+	return m.recorder.adopts(change)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/run/errortext"
 )
@@ -14,12 +15,22 @@ const (
 	reasonInvalid = "invalid"
 )
 
+// outcome says whether a run's code has ended, or cannot continue.
+type outcome struct {
+	end   *run.End       // set when the run has ended
+	endAt event.Revision // the revision of that end, if the history has it
+	halt  *Fault         // set when the workflow's code cannot continue
+
+	// The parts of the machine that it uses.
+	co *coroutines
+}
+
 // Fault is the reason why a run's code cannot continue, such as a panic.
 type Fault struct {
 	reason  string // becomes Block.Reason
 	details any
 	err     error
-	// kept is the number of records in machine.out that are committed despite the fault.
+	// kept is the number of records in recorder.out that are committed despite the fault.
 	kept int
 	// atCall is true if the code has asked for another operation than the history records.
 	atCall bool
@@ -38,19 +49,19 @@ func (f *Fault) encodeDetails() []byte {
 
 // fail stops the run's code because of a fault. If it is called on a coroutine, that coroutine exits, and
 // fail does not return.
-func (m *Machine) fail(f *Fault) {
-	if m.halt == nil {
-		m.halt = f
+func (out *outcome) fail(f *Fault) {
+	if out.halt == nil {
+		out.halt = f
 	}
-	m.co.closing.Store(true)
-	if m.co.current != nil {
+	out.co.closing.Store(true)
+	if out.co.current != nil {
 		runtime.Goexit()
 	}
 }
 
 // refuseCode pauses the run at a certain mistake of its code. Do not call it while the code repeats its history.
-func (m *Machine) refuseCode(err *run.Error) {
-	m.fail(&Fault{reason: reasonInvalid, details: run.Note{Reason: errortext.Cut(err.Message, run.MaxMessage)}, err: err})
+func (out *outcome) refuseCode(err *run.Error) {
+	out.fail(&Fault{reason: reasonInvalid, details: run.Note{Reason: errortext.Cut(err.Message, run.MaxMessage)}, err: err})
 }
 
 // StackDetails is the Block.Details for code that has panicked or is stuck.
@@ -64,19 +75,19 @@ func newStackDetails(text string, stack []byte) StackDetails {
 }
 
 // panicked records a panic in the workflow's code as the reason why the run cannot continue.
-func (m *Machine) panicked(text string, stack []byte) {
-	if m.halt == nil {
-		m.unwinding.notePanic()
+func (u *unwinding) panicked(text string, stack []byte) {
+	if u.outcome.halt == nil {
+		u.notePanic()
 		err := &run.Error{Type: run.ErrorPanic, Message: text}
-		m.halt = &Fault{reason: ReasonPanic, details: newStackDetails(text, stack), err: err}
+		u.outcome.halt = &Fault{reason: ReasonPanic, details: newStackDetails(text, stack), err: err}
 	}
 }
 
-func (m *Machine) stuck() {
-	co := m.co.running.Load()
-	text := fmt.Sprintf("the workflow's code did not wait by way of its context for %v", m.co.limit)
+func (out *outcome) stuck() {
+	co := out.co.running.Load()
+	text := fmt.Sprintf("the workflow's code did not wait by way of its context for %v", out.co.limit)
 	err := &run.Error{Type: run.ErrorTimeout, Message: text}
-	m.halt = &Fault{reason: reasonStuck, details: newStackDetails(text, stackOf(co)), err: err}
+	out.halt = &Fault{reason: reasonStuck, details: newStackDetails(text, stackOf(co)), err: err}
 }
 
 // Err returns the fault as an error. It is a *Divergence if the code differs from its history.
@@ -90,3 +101,6 @@ func (f *Fault) Divergence() *run.Divergence {
 	d, _ := f.details.(*run.Divergence)
 	return d
 }
+
+// halted reports whether the run's code has ended or cannot continue, so that it takes no more inputs.
+func (out *outcome) halted() bool { return out.halt != nil || out.end != nil }

@@ -39,14 +39,14 @@ type foreignCode struct {
 	// These fields collect the content of the next "turn" message, which gives the SDK new inputs.
 	starts    bool
 	news      []news
-	shown     int // number of signals in m.unread that were sent to the SDK
+	shown     int // number of signals in m.inbox.unread that were sent to the SDK
 	cancelled bool
 	timedOut  bool
 	marks     map[string]int // the results of Version that the history records for the inputs being replayed
 	events    int            // length of the history when the workflow's code was called
 
 	awaits []string // names of the signals that the code waits for
-	// These fields estimate the memory of the open operations, of the records in m.out, and of the errors
+	// These fields estimate the memory of the open operations, of the records in m.recorder.out, and of the errors
 	// of refused operations.
 	opBytes, outBytes, refusedBytes int
 
@@ -104,7 +104,7 @@ func newForeignCode(m *Machine, copy foreign.Copy) *foreignCode {
 // result needs another message.
 func (c *foreignCode) run() {
 	m := c.m
-	for !m.halted() {
+	for !m.outcome.halted() {
 		t, ok := c.nextTurn()
 		if !ok {
 			return
@@ -113,10 +113,10 @@ func (c *foreignCode) run() {
 			c.guesses.add(t)
 			return
 		}
-		if body := run.MustMarshal(t); !c.wentAhead(body) && m.halt == nil {
+		if body := run.MustMarshal(t); !c.wentAhead(body) && m.outcome.halt == nil {
 			c.copy.Send("turn", body)
 		}
-		for more := true; more && m.halt == nil; {
+		for more := true; more && m.outcome.halt == nil; {
 			more = c.execute(c.receive(), t.Replay)
 		}
 	}
@@ -125,29 +125,29 @@ func (c *foreignCode) run() {
 // nextTurn builds a "turn" message from all inputs that the SDK does not have yet. ok is false if there are none.
 func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 	m := c.m
-	if m.cancelled != c.cancelled || m.settling.timedOut != c.timedOut {
+	if m.settling.cancelled != c.cancelled || m.settling.timedOut != c.timedOut {
 		c.cancelled, c.timedOut = true, m.settling.timedOut
 		c.news = append(c.news, news{Cancel: &foreignCancel{m.root.err.Message, c.timedOut}})
 	}
-	t = foreignTurn{Now: m.stamp().UnixMilli(), Events: c.events + 1, Replay: m.replay.expects() || m.hasPassed(), Signals: c.takeSignals(), News: c.news}
+	t = foreignTurn{Now: m.clock.stamp().UnixMilli(), Events: c.events + 1, Replay: m.replay.expects() || m.recorder.hasPassed(), Signals: c.takeSignals(), News: c.news}
 	if t.Replay {
 		t.Marks = c.marks
 	}
 	if c.starts {
 		t.Start = &foreignStart{
 			Workflow: m.def.Name, Version: m.def.Version, ID: m.run.ID, Seed: m.begun.Seed, Position: strconv.FormatUint(uint64(m.position), 10),
-			Input: m.begun.Input, Memo: m.begun.Memo, Parent: m.begun.Parent, Trace: c.trace != nil, Defaults: replayrules.DefaultsOf(m.rules()),
+			Input: m.begun.Input, Memo: m.begun.Memo, Parent: m.begun.Parent, Trace: c.trace != nil, Defaults: replayrules.DefaultsOf(m.rules.version()),
 			Feature: m.run.Feature,
 		}
 		if at := m.begun.ScheduledFor; !at.IsZero() {
 			t.Start.ScheduledFor = at.UnixMilli()
 		}
-		if rules := m.rules(); rules >= replayrules.Adopts {
+		if rules := m.rules.version(); rules >= replayrules.Adopts {
 			t.Start.Rules = rules
 		}
 		m.begun.Input = nil // free the input, which the SDK keeps from now on
 	}
-	c.starts, c.shown, c.news = false, len(m.unread), nil
+	c.starts, c.shown, c.news = false, len(m.inbox.unread), nil
 	c.refusedBytes = 0
 	return t, t.Start != nil || len(t.Signals)+len(t.News) > 0
 }
@@ -158,7 +158,7 @@ func (c *foreignCode) receive() *foreign.Did {
 	d, err := c.copy.Receive()
 	switch {
 	case err != nil:
-		c.m.fail(&Fault{reason: "worker lost", err: err})
+		c.m.outcome.fail(&Fault{reason: "worker lost", err: err})
 	case d.Stuck != nil:
 		c.crash(reasonStuck, run.ErrorTimeout, d.Stuck.Message, d.Stuck.Stack)
 	default:
@@ -168,28 +168,28 @@ func (c *foreignCode) receive() *foreign.Did {
 }
 
 func (c *foreignCode) crash(reason, typ, text, stack string) {
-	c.m.fail(&Fault{reason: reason, details: newStackDetails(text, []byte(stack)), err: &run.Error{Type: typ, Message: errortext.Cut(text, run.MaxMessage)}})
+	c.m.outcome.fail(&Fault{reason: reason, details: newStackDetails(text, []byte(stack)), err: &run.Error{Type: typ, Message: errortext.Cut(text, run.MaxMessage)}})
 }
 
 // execute executes the commands in an SDK's answer, and reports whether another part of the answer follows.
 func (c *foreignCode) execute(d *foreign.Did, replay bool) (more bool) {
 	m := c.m
-	if len(m.out) == m.call.to {
+	if len(m.recorder.out) == m.call.to {
 		c.outBytes = 0
 	}
 	for _, u := range d.Undecoded {
-		m.takeUndecoded(u)
+		m.values.takeUndecoded(u)
 	}
-	records := len(m.out)
-	for i := 0; i < len(d.Do) && !m.halted(); i++ {
+	records := len(m.recorder.out)
+	for i := 0; i < len(d.Do) && !m.outcome.halted(); i++ {
 		c.do(&d.Do[i], replay, d.Bytes/len(d.Do))
 	}
-	m.takeUnfinished(d.Unfinished) // after the commands, because the report may refer to their operations
-	if len(m.out) > records {
+	m.unfinished.takeUnfinished(d.Unfinished) // after the commands, because the report may refer to their operations
+	if len(m.recorder.out) > records {
 		c.outBytes += d.Bytes
 	}
 	c.awaits = slices.Clone(shownSignals(d.Awaits))
-	_, unread := m.unreceived()
+	_, unread := m.inbox.unreceived()
 	if d.TooLarge || !c.copy.Keep(c.opBytes+c.refusedBytes+c.outBytes+unread+len(m.begun.Memo)) {
 		c.crash(ReasonPanic, run.ErrorTooLarge, "the run's open operations take too much of the host's memory; pass references instead of large values, or start fewer at a time", "")
 		c.copy.Drop() // the rest of the SDK's answer is not kept
@@ -208,7 +208,7 @@ func (c *foreignCode) watch(o *Op, bytes int) {
 		if !o.canceled || o.kind == opStep || o.kind == opChild {
 			c.news = append(c.news, newsOf(o))
 		}
-		if o.step != nil { // free the result and the input, because m.todo may keep the operation for a while
+		if o.step != nil { // free the result and the input, because m.steps.todo may keep the operation for a while
 			o.result, o.step = nil, &stepCall{Step: o.step.Step}
 		}
 	}
@@ -243,11 +243,11 @@ func (c *foreignCode) look(kind, name string, input json.RawMessage) (json.RawMe
 		Name  string          `json:"name"`
 		Input json.RawMessage `json:"input,omitempty"`
 	}{kind, name, input}))
-	halted := c.m.halt
+	halted := c.m.outcome.halt
 	d := c.receive()
 	switch {
-	case c.m.halt != halted:
-		return nil, run.ToError(c.m.halt.err)
+	case c.m.outcome.halt != halted:
+		return nil, run.ToError(c.m.outcome.halt.err)
 	case d.More:
 		c.crash(ReasonPanic, run.ErrorPanic, "the SDK has split its answer to a look", "")
 		return nil, errors.New("the worker's answer is not in the protocol")

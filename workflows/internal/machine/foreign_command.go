@@ -30,7 +30,7 @@ func (c *foreignCode) do(do *foreign.Command, replay bool, bytes int) {
 	} else if !c.end(do) {
 		c.change(do, replay)
 	}
-	if c.m.halt == nil {
+	if c.m.outcome.halt == nil {
 		c.trace.done()
 	}
 }
@@ -96,7 +96,7 @@ func (c *foreignCode) matchValues(do *foreign.Command) map[string]string {
 		switch value := do.Match[name]; {
 		case value != nil:
 			values[name] = *value
-		case c.m.replay.recorded(run.KindEventAwaited, c.m.seq+1):
+		case c.m.replay.recorded(run.KindEventAwaited, c.m.ops.last+1):
 			values[name] = ""
 		default:
 			panic(fmt.Sprintf("match has no value for %.200s of %.200s: pass the value that the event must have", name, do.Name))
@@ -180,7 +180,7 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 	switch do.Op {
 	case "return":
 		result, err = run.Encode("result of workflow "+m.def.Name, ValueOf(do.Value))
-		m.noteUnsentEnd(err)
+		m.oversize.noteUnsentEnd(err)
 	case "fail":
 		err = ErrorOf(do.Error)
 	case "continue":
@@ -191,7 +191,7 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 			return true
 		}
 		e := run.Invalid("%s", errortext.Cut(do.Message, run.MaxMessage))
-		m.fail(&Fault{reason: reasonSignal, details: signalDetails{e.Message, errortext.Cut(do.Signal, event.MaxNameBytes)}, err: e})
+		m.outcome.fail(&Fault{reason: reasonSignal, details: signalDetails{e.Message, errortext.Cut(do.Signal, event.MaxNameBytes)}, err: e})
 		return true
 	default:
 		return false
@@ -199,7 +199,7 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 	if m.settling.timedOut && err == nil { // the SDK should have failed; its compensations are listed as owed
 		err, next = m.root.err, nil
 	}
-	m.answerOpenUpdates()
+	m.handlers.answerOpenUpdates()
 	m.finish(result, err, next)
 	return true
 }
@@ -210,15 +210,15 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	m := c.m
 	switch do.Op {
 	case "cancel":
-		if o := m.ops[do.Seq]; o != nil && (!o.canceled || o.kind == opStep && do.TimedOut && !o.timedOut) && o.kind != opSend {
+		if o := m.ops.open[do.Seq]; o != nil && (!o.canceled || o.kind == opStep && do.TimedOut && !o.timedOut) && o.kind != opSend {
 			do.Message = cmp.Or(do.Message, "by the workflow's code")
 			o.cancel(run.Cancellation(run.NoteText(do.Message)))
 			o.timedOut = do.TimedOut
 		}
 	case "clock":
-		m.time()
+		m.clock.time()
 	case "peek":
-		m.signals()
+		m.inbox.signals()
 	case "take":
 		if _, ok, _ := (Channel[json.RawMessage]{m, do.Name}).take(); !ok {
 			panic(fmt.Sprintf("the run has no signal %.200q", do.Name))
@@ -235,9 +235,9 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	case "answer":
 		c.answer(do)
 	case "drain":
-		m.drainsUpdates = true
+		m.handlers.drainsUpdates = true
 	case "undo":
-		m.undoing, m.beforeUndo = true, m.seq
+		m.compensations.undoing, m.compensations.beforeUndo = true, m.ops.last
 	default:
 		panic("this host does not know it; upgrade edri")
 	}
@@ -257,10 +257,10 @@ func (c *foreignCode) version(do *foreign.Command, replay bool) {
 		return
 	}
 	if marked || !replay {
-		c.m.emit(run.KindVersionMarked, run.MustMarshal(run.VersionRecord{Change: do.Name, Version: do.Is}), nil)
+		c.m.recorder.emit(run.KindVersionMarked, run.MustMarshal(run.VersionRecord{Change: do.Name, Version: do.Is}), nil)
 	}
-	if c.m.halt == nil {
-		c.m.checkVersion(do.Name, do.Is, do.Min, do.Max)
+	if c.m.outcome.halt == nil {
+		c.m.recorder.checkVersion(do.Name, do.Is, do.Min, do.Max)
 	}
 }
 
@@ -279,15 +279,15 @@ func marksOf(records []recorded) (marks map[string]int) {
 }
 
 func (c *foreignCode) answer(do *foreign.Command) {
-	if !slices.Contains(c.m.openUpdates, do.ID) {
+	if !slices.Contains(c.m.handlers.openUpdates, do.ID) {
 		panic(fmt.Sprintf("the run has no open update %.200q", do.ID))
 	}
 	if do.Error != nil {
-		c.m.answer(do.ID, nil, run.ToRecorded(ErrorOf(do.Error)))
+		c.m.handlers.answer(do.ID, nil, run.ToRecorded(ErrorOf(do.Error)))
 		return
 	}
 	result, err := run.Encode("result of update "+do.ID, ValueOf(do.Value))
-	c.m.answer(do.ID, result, run.ToError(err))
+	c.m.handlers.answer(do.ID, result, run.ToError(err))
 }
 
 // foreignStep returns a step whose function runs in the SDK.

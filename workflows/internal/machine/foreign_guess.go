@@ -115,14 +115,15 @@ func (g *guesses) guess(calls int) {
 	}
 	if g.of == nil {
 		real := g.real.m
-		shadow := &Machine{def: real.def, run: real.run, co: newCoroutines(0), ops: map[uint64]*Op{}, position: g.position, seq: math.MaxUint64}
-		shadow.replay.rules = real.replay.rules
-		shadow.root, shadow.code = &scope{m: shadow}, newForeignCode(shadow, nil)
+		shadow := &Machine{def: real.def, run: real.run, co: newCoroutines(0), position: g.position}
+		shadow.code = newForeignCode(shadow, nil)
+		shadow.wire()
+		shadow.ops.last, shadow.rules.inferred = math.MaxUint64, real.rules.inferred
 		g.of, g.open = shadow.code, map[uint64]opKind{}
 		g.of.guesses, g.of.trace = g, g.real.trace.anew()
 	}
 	m, t := g.of.m, &g.tape
-	for i := 0; i < calls && m.halt == nil; i++ {
+	for i := 0; i < calls && m.outcome.halt == nil; i++ {
 		input, asked := t.begins(i)
 		call := &t.calls[i]
 		records := t.asked[asked:call.asked]
@@ -131,10 +132,10 @@ func (g *guesses) guess(calls int) {
 		for _, r := range t.inputs[input:call.inputs] {
 			m.give(g.prepare(r, records))
 		}
-		m.time()
-		m.events += len(records)
+		m.clock.time()
+		m.recorder.events += len(records)
 		m.callCode()
-		m.unread, m.openUpdates, m.todo, g.of.shown = nil, nil, nil, 0
+		m.inbox.unread, m.handlers.openUpdates, m.steps.todo, g.of.shown = nil, nil, nil, 0
 		for _, r := range records {
 			g.note(r)
 		}
@@ -199,7 +200,7 @@ func (g *guesses) expect(kind opKind, seq uint64, name string) *Op {
 	m := g.of.m
 	o := &Op{m: m, scope: &g.of.scope, kind: kind, seq: seq, name: name, attempt: 1, step: shadowStep, request: shadowRequest}
 	o.then = func() { g.of.news = append(g.of.news, newsOf(o)) }
-	m.ops[seq] = o
+	m.ops.open[seq] = o
 	return o
 }
 

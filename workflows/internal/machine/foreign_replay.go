@@ -49,7 +49,7 @@ func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.
 		switch {
 		case err != nil:
 			return err
-		case m.halt != nil && m.halt.err == errWrongGuess, m.halt == nil && len(g.sent) > 0:
+		case m.outcome.halt != nil && m.outcome.halt.err == errWrongGuess, m.outcome.halt == nil && len(g.sent) > 0:
 			t = c.trace.anew()
 			if limit < 0 {
 				limit = g.right
@@ -57,10 +57,10 @@ func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.
 				limit = 0 // the code is not deterministic, so stop predicting
 			}
 		case diverged != nil:
-			m.halt = c.trace.explain(m.halt, diverged)
+			m.outcome.halt = c.trace.explain(m.outcome.halt, diverged)
 			return nil
-		case m.halt != nil && m.halt.reason == reasonDivergence:
-			diverged, t, limit = m.halt, new(trace), g.right
+		case m.outcome.halt != nil && m.outcome.halt.reason == reasonDivergence:
+			diverged, t, limit = m.outcome.halt, new(trace), g.right
 		default:
 			return nil
 		}
@@ -73,11 +73,14 @@ func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.
 func (c *foreignCode) restart() *foreignCode {
 	m := c.m
 	c.copy.Drop()
-	inputs := callInputs{strict: m.inputs.strict, protection: m.inputs.protection}
-	answers := newAnswers(m.answers.bySeq)
-	*m = Machine{def: m.def, run: m.run, logger: m.logger, co: newCoroutines(0), ops: make(map[uint64]*Op), replay: replay{undone: m.replay.undone, rules: m.replay.rules}, inputs: inputs}
-	m.root, m.answers = &scope{m: m}, answers
+	inputs := callInputs{strict: m.calls.inputs.strict, protection: m.calls.inputs.protection}
+	answers := newAnswers(m.calls.answers.bySeq)
+	undone, inferred := m.replay.undone, m.rules.inferred
+	*m = Machine{def: m.def, run: m.run, logger: m.logger, co: newCoroutines(0)}
 	m.code = newForeignCode(m, m.def.Worker.Open())
+	m.wire()
+	m.replay.undone, m.rules.inferred = undone, inferred
+	m.calls.inputs, m.calls.answers = inputs, answers
 	return m.code
 }
 
@@ -94,7 +97,7 @@ func (c *foreignCode) wentAhead(body []byte) bool {
 		return false
 	}
 	if !bytes.Equal(body, g.sent[0]) {
-		c.m.fail(&Fault{err: errWrongGuess})
+		c.m.outcome.fail(&Fault{err: errWrongGuess})
 		return false
 	}
 	g.sentBytes -= len(body)

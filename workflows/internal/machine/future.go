@@ -32,7 +32,7 @@ func Wait[T any](ctx Context, o *Op) (T, error) {
 		if co.readOnly {
 			panic("a query or a validator must not change the run, nor wait")
 		}
-		if o.m.skipsWait(o) {
+		if o.m.unwinding.skipsWait(o) {
 			co.unwinds = true
 			return result, o.m.unwinding.skippedError()
 		}
@@ -57,10 +57,10 @@ func Wait[T any](ctx Context, o *Op) (T, error) {
 		o.m.co.leaveIfAbandoned()
 		// The result comes from the history, but no code has read it before. An earlier deploy may have
 		// written it with another type, so pause the run.
-		if o.replayed && o.m.call.live && o.m.hashed() && !co.readOnly {
-			o.m.pauseByValue(Undecodable("result of "+o.name, err).Message)
+		if o.replayed && o.m.call.live && o.m.rules.hashed() && !co.readOnly {
+			o.m.outcome.pauseByValue(Undecodable("result of "+o.name, err).Message)
 		}
-		return result, o.m.cannotDecode(foreign.OfOther, "result of "+o.name, err)
+		return result, o.m.values.cannotDecode(foreign.OfOther, "result of "+o.name, err)
 	}
 	return result, nil
 }
@@ -184,7 +184,7 @@ func All(ctx Context, of ...Waitable) error {
 func Go[T any](ctx Context, f func(Context) (T, error)) *Op {
 	m := ctx.s.m
 	m.enterChanging()
-	o := &Op{m: m, scope: ctx.s, kind: opLocal, name: "coroutine", branch: m.currentBranch()}
+	o := &Op{m: m, scope: ctx.s, kind: opLocal, name: "coroutine", branch: m.co.currentBranch()}
 	m.co.spawn(func() {
 		m.co.current.branch = o
 		value, err := f(ctx)
@@ -192,11 +192,11 @@ func Go[T any](ctx Context, f func(Context) (T, error)) *Op {
 		if err != nil {
 			m.unfinished.passOn(o, err)
 			failure := run.CoroutineError(err, m)
-			m.noteBranchFailure(o, failure)
+			m.unfinished.noteBranchFailure(o, failure)
 			o.resolve(nil, failure)
 			return
 		}
-		m.noteLateReceiver(o)
+		m.unfinished.noteLateReceiver(o)
 		o.value = value
 		o.resolve(nil, nil)
 	})

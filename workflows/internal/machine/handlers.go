@@ -13,6 +13,23 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
+// handlers has the handlers of a run's queries and updates.
+type handlers struct {
+	queries     map[string]queryHandler
+	updates     map[string]updateHandler
+	openUpdates []string // ids of the accepted updates that have no answer yet
+	// drainsUpdates is true from a call of DrainUpdates until the run accepts an update again.
+	drainsUpdates bool
+
+	// The parts of the machine that it uses.
+	co       *coroutines
+	code     *foreignCode
+	ops      *opTable
+	outcome  *outcome
+	recorder *recorder
+	settling *settling
+}
+
 // queryHandler answers a query.
 type queryHandler func(input json.RawMessage) (json.RawMessage, error)
 
@@ -26,10 +43,10 @@ type updateHandler struct {
 func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, error)) {
 	m := ctx.s.m
 	m.enterChanging()
-	if m.queries == nil {
-		m.queries = make(map[string]queryHandler)
+	if m.handlers.queries == nil {
+		m.handlers.queries = make(map[string]queryHandler)
 	}
-	m.queries[name] = func(input json.RawMessage) (json.RawMessage, error) {
+	m.handlers.queries[name] = func(input json.RawMessage) (json.RawMessage, error) {
 		var in In
 		if err := Decode(input, &in); err != nil {
 			return nil, Undecodable("input of query "+name, err)
@@ -38,7 +55,7 @@ func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, er
 		if err != nil {
 			return nil, err
 		}
-		return m.encodeWhole("result of query "+name, out, lossless.OwnType)
+		return m.values.encodeWhole("result of query "+name, out, lossless.OwnType)
 	}
 }
 
@@ -46,16 +63,16 @@ func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, er
 func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In) (Out, error), validate func(In) error) {
 	m := ctx.s.m
 	m.enterChanging()
-	if m.updates == nil {
-		m.updates = make(map[string]updateHandler)
+	if m.handlers.updates == nil {
+		m.handlers.updates = make(map[string]updateHandler)
 	}
 	read := func(input json.RawMessage) (in In, err error) {
 		if err := Decode(input, &in); err != nil {
-			return in, m.cannotDecode(foreign.OfUpdate, "input of update "+name, err)
+			return in, m.values.cannotDecode(foreign.OfUpdate, "input of update "+name, err)
 		}
 		return in, nil
 	}
-	m.updates[name] = updateHandler{
+	m.handlers.updates[name] = updateHandler{
 		validate: func(input json.RawMessage) error {
 			in, err := read(input)
 			if err == nil && validate != nil {
@@ -72,7 +89,7 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 			if err != nil {
 				return nil, err
 			}
-			return m.encodeSent("result of update "+name, out, lossless.OwnType)
+			return m.values.encodeSent("result of update "+name, out, lossless.OwnType)
 		},
 	}
 }
@@ -81,31 +98,31 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 func DrainUpdates(ctx Context) error {
 	m := ctx.s.m
 	m.enterChanging()
-	m.drainsUpdates = true
-	return Await(ctx, func() bool { return len(m.openUpdates) == 0 })
+	m.handlers.drainsUpdates = true
+	return Await(ctx, func() bool { return len(m.handlers.openUpdates) == 0 })
 }
 
 // defersUpdates reports whether a new update must wait for the next run, because this run is ending or may be about to.
 // The history has no deferred updates, so no replay depends on the result.
-func (m *Machine) defersUpdates() bool {
-	if m.end != nil || m.settling.grace != nil {
+func (h *handlers) defersUpdates() bool {
+	if h.outcome.end != nil || h.settling.grace != nil {
 		return true
 	}
 	isWork := func(o *Op) bool { return o.isOwed() || o.kind == opChild && o.awaited && !o.hasLost() }
-	return m.drainsUpdates && (len(m.openUpdates) > 0 || m.hasOp(isWork))
+	return h.drainsUpdates && (len(h.openUpdates) > 0 || h.ops.hasOp(isWork))
 }
 
-func (m *Machine) query(name string, input json.RawMessage) (json.RawMessage, *run.Error) {
-	if m.code != nil {
-		result, err := m.code.look("query", name, input)
+func (h *handlers) query(name string, input json.RawMessage) (json.RawMessage, *run.Error) {
+	if h.code != nil {
+		result, err := h.code.look("query", name, input)
 		return result, run.ToError(err)
 	}
-	handle := m.queries[name]
+	handle := h.queries[name]
 	if handle == nil {
-		return nil, unknownHandler("query", name, m.queries)
+		return nil, unknownHandler("query", name, h.queries)
 	}
 	var result json.RawMessage
-	err := m.look(func() (err error) {
+	err := h.look(func() (err error) {
 		result, err = handle(input)
 		return err
 	})
@@ -119,30 +136,30 @@ func (m *Machine) query(name string, input json.RawMessage) (json.RawMessage, *r
 }
 
 // reject calls the validator of an update. It returns nil if the update is accepted.
-func (m *Machine) reject(u run.UpdateReceived) *run.Error {
-	if m.code != nil {
-		_, err := m.code.look("update", u.Name, u.Input)
+func (h *handlers) reject(u run.UpdateReceived) *run.Error {
+	if h.code != nil {
+		_, err := h.code.look("update", u.Name, u.Input)
 		return run.ToError(err)
 	}
-	handler, ok := m.updates[u.Name]
+	handler, ok := h.updates[u.Name]
 	if !ok {
-		return unknownHandler("update", u.Name, m.updates)
+		return unknownHandler("update", u.Name, h.updates)
 	}
-	return m.look(func() error { return handler.validate(u.Input) })
+	return h.look(func() error { return handler.validate(u.Input) })
 }
 
 // look calls f in read-only mode: f must neither change the run nor wait.
-func (m *Machine) look(f func() error) *run.Error {
-	if m.code != nil {
+func (h *handlers) look(f func() error) *run.Error {
+	if h.code != nil {
 		return run.ToRecorded(f())
 	}
 	var err *run.Error
-	panicked, _ := m.co.look(func() { err = run.ToRecorded(f()) }) // the error's methods may panic too
-	if m.co.stuck {
-		if m.halt == nil {
-			m.stuck()
+	panicked, _ := h.co.look(func() { err = run.ToRecorded(f()) }) // the error's methods may panic too
+	if h.co.stuck {
+		if h.outcome.halt == nil {
+			h.outcome.stuck()
 		}
-		return run.ToError(m.halt.err)
+		return run.ToError(h.outcome.halt.err)
 	}
 	if panicked != nil {
 		return &run.Error{Type: run.ErrorPanic, Message: fmt.Sprint(panicked)}
@@ -161,38 +178,38 @@ func unknownHandler[T any](what, name string, known map[string]T) *run.Error {
 
 // applyUpdate starts the handler of an update that was accepted.
 func (m *Machine) applyUpdate(u run.UpdateReceived) {
-	m.drainsUpdates = false
-	m.openUpdates = append(m.openUpdates, u.ID)
+	m.handlers.drainsUpdates = false
+	m.handlers.openUpdates = append(m.handlers.openUpdates, u.ID)
 	if m.code != nil {
 		accepted := u // copy u, so that it does not escape to the heap for Go code
 		m.code.news = append(m.code.news, news{Update: &accepted})
 		return
 	}
 	m.co.spawn(func() {
-		handler, ok := m.updates[u.Name]
+		handler, ok := m.handlers.updates[u.Name]
 		var result json.RawMessage
-		err := error(unknownHandler("update", u.Name, m.updates))
+		err := error(unknownHandler("update", u.Name, m.handlers.updates))
 		if ok {
 			result, err = handler.handle(Context{m.root}, u.Input)
 		}
 		failure := run.ToRecorded(err)
 		m.co.leaveIfAbandoned()
-		if failure != nil && failure.Type == run.ErrorCanceled && m.branches.stopping && !m.cancelled {
+		if failure != nil && failure.Type == run.ErrorCanceled && m.branches.stopping && !m.settling.cancelled {
 			return // answerOpenUpdates answers the update when the run ends
 		}
-		m.answer(u.ID, result, failure)
+		m.handlers.answer(u.ID, result, failure)
 	})
 }
 
-func (m *Machine) answer(id string, result json.RawMessage, err *run.Error) {
-	m.openUpdates = slices.DeleteFunc(m.openUpdates, func(s string) bool { return s == id })
+func (h *handlers) answer(id string, result json.RawMessage, err *run.Error) {
+	h.openUpdates = slices.DeleteFunc(h.openUpdates, func(s string) bool { return s == id })
 	data := run.MustMarshal(run.UpdateRecord{ID: id, Result: result, Error: err})
-	m.emit(run.KindUpdateCompleted, data, run.FinishUpdate{ID: id, Result: result, Err: err})
+	h.recorder.emit(run.KindUpdateCompleted, data, run.FinishUpdate{ID: id, Result: result, Err: err})
 }
 
 // answerOpenUpdates fails all updates that have no answer when the run ends.
-func (m *Machine) answerOpenUpdates() {
-	for len(m.openUpdates) > 0 {
-		m.answer(m.openUpdates[0], nil, &run.Error{Type: run.ErrorUnhandled, Message: "the run ended before it was done"})
+func (h *handlers) answerOpenUpdates() {
+	for len(h.openUpdates) > 0 {
+		h.answer(h.openUpdates[0], nil, &run.Error{Type: run.ErrorUnhandled, Message: "the run ended before it was done"})
 	}
 }

@@ -31,9 +31,9 @@ func TestAReplayHasTheDetailsOfHeartbeats(t *testing.T) {
 	t.Parallel()
 	for n, want := range []string{"", "1", "2", "3", "3", "3", "3", "4", "4"} {
 		r := atWork(t, afterHeartbeats[:n+1])
-		o := r.m.ops[1]
-		if r.m.halt != nil || o == nil || o.done || string(o.heartbeat) != want || len(r.m.out) > 0 {
-			t.Errorf("after %d events: %+v, op %+v, want the details %q", n+1, r.m.halt, o, want)
+		o := r.m.ops.open[1]
+		if r.m.outcome.halt != nil || o == nil || o.done || string(o.heartbeat) != want || len(r.m.recorder.out) > 0 {
+			t.Errorf("after %d events: %+v, op %+v, want the details %q", n+1, r.m.outcome.halt, o, want)
 		}
 	}
 	other := slices.Clone(afterHeartbeats[:2])
@@ -67,7 +67,7 @@ func TestHeartbeatsLeaveRoomInTheHistory(t *testing.T) {
 		a, _ := r.Advance(nil)
 		return a
 	}
-	r.m.events = maxHeartbeatEvents - 1
+	r.m.recorder.events = maxHeartbeatEvents - 1
 	if a := beat(); a == nil || len(a.Records) != 1 || a.Records[0].Kind != run.KindStepHeartbeat || !a.Busy {
 		t.Errorf("the last one: %+v", a)
 	}

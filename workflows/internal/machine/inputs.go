@@ -60,16 +60,16 @@ func (m *Machine) apply(in input) {
 		decodeInput(m, in, m.applyStarted)
 	case run.KindSignal:
 		m.hadMessages = true
-		decodeInput(m, in, func(s run.SignalReceived) { m.unread = append(m.unread, s) })
+		decodeInput(m, in, func(s run.SignalReceived) { m.inbox.unread = append(m.inbox.unread, s) })
 	case run.KindUpdate:
 		m.hadMessages = true
 		decodeInput(m, in, m.applyUpdate)
 	case run.KindStepHeartbeat, run.KindStepCompleted, run.KindStepFailed:
 		if in.step != nil {
-			m.applyStep(in, *in.step)
+			m.steps.applyStep(in, *in.step)
 			return
 		}
-		decodeInput(m, in, func(r run.StepRecord) { m.applyStep(in, r) })
+		decodeInput(m, in, func(r run.StepRecord) { m.steps.applyStep(in, r) })
 	case run.KindTimerFired:
 		decodeInput(m, in, func(s run.Seq) { m.applyTimer(in, s.Seq) })
 	case run.KindResponse:
@@ -81,26 +81,26 @@ func (m *Machine) apply(in input) {
 	case run.KindChildCompleted, run.KindChildFailed:
 		decodeInput(m, in, func(c run.ChildEnded) { m.applyChild(in, c) })
 	case run.KindPermitGranted, run.KindPermitRefused:
-		decodeInput(m, in, func(a answered) { m.applyPermit(in, a) })
+		decodeInput(m, in, func(a answered) { m.steps.applyPermit(in, a) })
 	case run.KindSendCompleted, run.KindSendFailed:
 		decodeInput(m, in, func(a answered) { m.applySent(in, a) })
 	case run.KindCancelRequested:
 		decodeInput(m, in, m.applyCancel)
 	case run.KindWorkerLost:
-		m.applyWorkerLost(in)
+		m.steps.applyWorkerLost(in)
 	case run.KindRetryRequested:
-		m.applyRetry()
+		m.steps.applyRetry()
 	case run.KindStepResolved:
-		decodeInput(m, in, func(r run.StepResolved) { m.applyResolved(in, r) })
+		decodeInput(m, in, func(r run.StepResolved) { m.steps.applyResolved(in, r) })
 	case run.KindReset:
 		m.replay.reset = in.at
-		m.taken.cut(in.at)
+		m.inbox.taken.cut(in.at)
 		decodeInput(m, in, func(r run.ResetRecord) {
-			m.cutIDs(in.at, &r)
+			m.calls.cutIDs(in.at, &r)
 			m.applyReset(in.at, &r)
 		})
 	default:
-		m.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, "", nil)
+		m.outcome.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, "", nil)
 	}
 }
 
@@ -108,7 +108,7 @@ func (m *Machine) apply(in input) {
 func decodeInput[T any](m *Machine, in input, f func(T)) {
 	var data T
 	if err := json.Unmarshal(in.data, &data); err != nil {
-		m.fail(&Fault{
+		m.outcome.fail(&Fault{
 			reason:  string(event.CodeInvalid),
 			details: run.Note{Reason: fmt.Sprintf("decode %s: %v", in.kind, err)},
 			err:     fmt.Errorf("decode %s: %w", in.kind, err),
@@ -122,11 +122,11 @@ func decodeInput[T any](m *Machine, in input, f func(T)) {
 //
 // If the workflow's code has never used that number, or used it for another kind of operation, the code differs
 // from its history. find then stops the run.
-func (m *Machine) find(in input, seq uint64, kinds ...opKind) *Op {
-	o := m.ops[seq]
+func (rec *recorder) find(in input, seq uint64, kinds ...opKind) *Op {
+	o := rec.ops.open[seq]
 	if o == nil {
-		if seq > m.seq {
-			m.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, "", nil)
+		if seq > rec.ops.last {
+			rec.outcome.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, "", nil)
 		}
 		return nil
 	}
@@ -135,7 +135,7 @@ func (m *Machine) find(in input, seq uint64, kinds ...opKind) *Op {
 			return o
 		}
 	}
-	m.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, o.asking(), o.identity())
+	rec.outcome.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, o.asking(), o.identity())
 	return nil
 }
 
@@ -151,8 +151,8 @@ func (o *Op) identity() []byte {
 
 func (m *Machine) applyStarted(s run.Started) {
 	m.begun = s
-	m.ids.begin(&s)
-	m.unread = s.Signals
+	m.calls.ids.begin(&s)
+	m.inbox.unread = s.Signals
 	if m.code != nil {
 		m.code.starts = true
 		return
@@ -161,18 +161,18 @@ func (m *Machine) applyStarted(s run.Started) {
 }
 
 func (m *Machine) applyTimer(in input, seq uint64) {
-	o := m.find(in, seq, opTimer, opStep, opRequest)
+	o := m.recorder.find(in, seq, opTimer, opStep, opRequest)
 	switch {
 	case o == nil:
 	case o == m.settling.grace:
-		m.listOverdueWork()
+		m.unfinished.listOverdueWork()
 		o.resolve(nil, nil)
 	case o.kind == opTimer:
 		o.resolve(nil, nil)
 	case o.state != opBackoff: // the backoff timer fired although it was canceled
 	case o.kind == opStep:
 		o.attempt++
-		m.begin(o)
+		m.steps.begin(o)
 	case o.kind == opRequest:
 		o.attempt++
 		o.state = opAsked
@@ -184,7 +184,7 @@ func (m *Machine) applyCancel(c run.CancelRecord) {
 	if m.settling.grace != nil {
 		return // the function has succeeded, so no compensation would undo the work that a cancel leaves half done
 	}
-	m.cancelled = true
+	m.settling.cancelled = true
 	m.settling.timedOut = m.settling.timedOut || c.TimedOut
 	m.root.cancel(run.Cancellation(c.Reason))
 }

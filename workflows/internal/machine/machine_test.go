@@ -42,8 +42,8 @@ func TestEntriesOfNothingAreADivergence(t *testing.T) {
 		in.record = &run.Record{Entry: 1, Kind: kind, Data: in.data}
 		m.feed(in)
 		var d *run.Divergence
-		if m.halt == nil || !errors.As(m.halt.err, &d) {
-			t.Errorf("%s: %+v", kind, m.halt)
+		if m.outcome.halt == nil || !errors.As(m.outcome.halt.err, &d) {
+			t.Errorf("%s: %+v", kind, m.outcome.halt)
 		}
 	}
 }
@@ -62,12 +62,12 @@ func TestLateEntriesArePassedOver(t *testing.T) {
 	for kind, data := range map[string]any{run.KindTimerFired: run.Seq{Seq: 1}, run.KindEvent: run.EventReceived{Seq: 2}, run.KindRequestExpired: run.Seq{Seq: 3}} {
 		m.feed(input{kind: kind, time: time.Unix(2, 0), data: run.MustMarshal(data)})
 	}
-	if m.halt != nil {
-		t.Fatal(m.halt.err)
+	if m.outcome.halt != nil {
+		t.Fatal(m.outcome.halt.err)
 	}
 	m.feed(input{kind: run.KindTimerFired, time: time.Unix(3, 0), data: run.MustMarshal(run.Seq{Seq: 4})})
-	if m.end == nil || m.end.Status != run.Completed {
-		t.Errorf("end %+v", m.end)
+	if m.outcome.end == nil || m.outcome.end.Status != run.Completed {
+		t.Errorf("end %+v", m.outcome.end)
 	}
 }
 
@@ -92,10 +92,10 @@ func TestTheSameInputsMakeTheSameRecords(t *testing.T) {
 			return nil
 		})
 		m.feed(input{kind: run.KindTimerFired, time: time.Unix(61, 0), data: run.MustMarshal(run.Seq{Seq: 1})})
-		out, _ := m.take(len(m.out), &new(run.Advance).Effects)
+		out, _ := m.recorder.take(len(m.recorder.out), &new(run.Advance).Effects)
 		data, err := json.Marshal(out)
-		if err != nil || m.end == nil {
-			t.Fatal(err, m.halt)
+		if err != nil || m.outcome.end == nil {
+			t.Fatal(err, m.outcome.halt)
 		}
 		return string(data)
 	}

@@ -78,7 +78,7 @@ func checkValueName(name string) error {
 }
 
 func (m *Machine) applyEvent(in input, r run.EventReceived) {
-	o := m.find(in, r.Seq, opEvent)
+	o := m.recorder.find(in, r.Seq, opEvent)
 	if o == nil {
 		return
 	}
@@ -108,15 +108,15 @@ func AwaitEvent(ctx Context, match Match) *Op {
 		return o
 	}
 	if err := match.checkSelects(); err != nil && !m.replay.expects() {
-		m.refuseCode(run.Invalid("the wait for %s cannot get the event that it means: %s", match.Type, event.AsError(err).Message))
+		m.outcome.refuseCode(run.Invalid("the wait for %s cannot get the event that it means: %s", match.Type, event.AsError(err).Message))
 		return o
 	}
 	record := run.AwaitRecord{Type: match.Type, StreamPrefix: match.StreamPrefix, Match: match.Values, Filter: match.Filter, After: match.After}
-	if m.rules() >= replayrules.Defaults07 {
-		m.identify(o, run.MustMarshal(record))
+	if m.rules.version() >= replayrules.Defaults07 {
+		m.calls.identify(o, run.MustMarshal(record))
 	}
 	record.Seq = o.seq
-	m.emitOpen(o, run.KindEventAwaited, run.MustMarshal(record), run.AwaitEvent{
+	m.recorder.emitOpen(o, run.KindEventAwaited, run.MustMarshal(record), run.AwaitEvent{
 		Seq: o.seq, Type: match.Type, StreamPrefix: match.StreamPrefix, Filter: match.Filter, Match: maps.Clone(match.Values), After: match.After,
 	})
 	return o

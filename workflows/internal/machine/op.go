@@ -43,7 +43,7 @@ type Op struct {
 
 	done     bool
 	canceled bool
-	spared   bool // the failing run does not cancel this child; see machine.spares
+	spared   bool // the failing run does not cancel this child; see branches.spares
 	timedOut bool // WithHardTimeout or an SDK's timeout has canceled the step
 	phase    int  // the result's place in the order of timers and other inputs; see arrivals
 	result   json.RawMessage
@@ -112,7 +112,7 @@ func (o *Op) resolve(result json.RawMessage, err error) {
 		return
 	}
 	if o.kind == opStep && o.state == opAsked {
-		o.m.underway--
+		o.m.steps.underway--
 	}
 	if o.kind == opChild {
 		err = o.m.childError(err)
@@ -120,22 +120,22 @@ func (o *Op) resolve(result json.RawMessage, err error) {
 	o.done, o.result, o.err = true, result, err
 	o.data = nil
 	if err != nil {
-		o.m.noteInterruption(o)
+		o.m.unfinished.noteInterruption(o)
 	}
 	if o.kind == opStep && err != nil {
-		o.m.noteStepError(o, err)
+		o.m.unfinished.noteStepError(o, err)
 	}
 	if o.kind == opStep && err != nil && !o.canceled && !o.lostRace {
-		o.m.noteStepFailure(o, err)
+		o.m.unfinished.noteStepFailure(o, err)
 	}
-	if failed := o.m.inputs.protection.failed; failed != nil && err != nil {
+	if failed := o.m.calls.inputs.protection.failed; failed != nil && err != nil {
 		failed[o.seq] = true
 	}
 	o.phase = o.m.arrivals.phase()
 	o.m.arrivals.resolved = max(o.m.arrivals.resolved, o.phase)
-	delete(o.m.ops, o.seq)
-	o.m.countOpenCall(o, -1)
-	o.m.startQueuedSteps(o)
+	delete(o.m.ops.open, o.seq)
+	o.m.unfinished.countOpenCall(o, -1)
+	o.m.steps.startQueuedSteps(o)
 	o.freeInput()
 	if o.then != nil {
 		o.then()
@@ -149,43 +149,43 @@ func (o *Op) cancel(why *run.Error) {
 	m := o.m
 	switch {
 	case o.state == opBackoff:
-		m.emitSeq(run.KindTimerCanceled, o.seq, run.CancelTimer{Seq: o.seq})
+		m.recorder.emitSeq(run.KindTimerCanceled, o.seq, run.CancelTimer{Seq: o.seq})
 		o.resolve(nil, why)
 	case o.state == opBlocked, o.state == opQueued, o.state == opHeld:
 		o.resolve(nil, why)
 	case o.state == opPermit:
-		m.dropPermit(o)
+		m.steps.dropPermit(o)
 		o.resolve(nil, why)
 	case o.kind == opStep:
-		m.todo = append(m.todo, o)
+		m.steps.todo = append(m.steps.todo, o)
 	case o.kind == opTimer:
-		m.emitSeq(run.KindTimerCanceled, o.seq, run.CancelTimer{Seq: o.seq})
+		m.recorder.emitSeq(run.KindTimerCanceled, o.seq, run.CancelTimer{Seq: o.seq})
 		o.resolve(nil, why)
 	case o.kind == opRequest:
 		o.inDoubt = true
-		m.emitSeq(run.KindRequestDropped, o.seq, run.DropRequest{Seq: o.seq})
+		m.recorder.emitSeq(run.KindRequestDropped, o.seq, run.DropRequest{Seq: o.seq})
 		o.resolve(nil, why)
 	case o.kind == opEvent:
-		m.emitSeq(run.KindEventDropped, o.seq, run.DropEvent{Seq: o.seq})
+		m.recorder.emitSeq(run.KindEventDropped, o.seq, run.DropEvent{Seq: o.seq})
 		o.resolve(nil, why)
 	case o.kind == opChild:
 		o.closing = run.CancelChild{Seq: o.seq, Reason: run.NoteText(why.Message)}
-		m.emitSeq(run.KindChildCanceled, o.seq, o.closing)
+		m.recorder.emitSeq(run.KindChildCanceled, o.seq, o.closing)
 	}
 }
 
 // ask adds the step to the list of steps that the worker must start.
 func (o *Op) ask() {
 	o.state = opAsked
-	o.m.underway++
+	o.m.steps.underway++
 	o.m.call.saw = o.m.call.saw || o.m.call.looked
-	o.m.todo = append(o.m.todo, o)
+	o.m.steps.todo = append(o.m.steps.todo, o)
 }
 
 // leaveAsked moves the operation to a state in which it needs no worker, such as a backoff.
 func (o *Op) leaveAsked(state opState) {
 	if o.kind == opStep && o.state == opAsked {
-		o.m.underway--
+		o.m.steps.underway--
 	}
 	o.state = state
 }
@@ -194,8 +194,4 @@ func (o *Op) leaveAsked(state opState) {
 func (o *Op) block(why *run.Error) {
 	o.blockedBy = why
 	o.leaveAsked(opBlocked)
-}
-
-func (m *Machine) emitSeq(kind string, seq uint64, do run.Command) {
-	m.emit(kind, run.AppendSeq(nil, seq), do)
 }

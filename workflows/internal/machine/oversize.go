@@ -41,6 +41,13 @@ type oversize struct {
 
 	uncaught *oversizedResult
 	spent    bool // a dry run has changed the run's state and found no problem, so a replay is needed
+
+	// The parts of the machine that it uses.
+	call          *call
+	compensations *compensations
+	ops           *opTable
+	outcome       *outcome
+	settling      *settling
 }
 
 type oversizedResult struct {
@@ -95,104 +102,96 @@ func InvalidEffects(which string, err error) *run.Error {
 }
 
 // noteOversize remembers the final error of a step or a request, if it is about an oversized result.
-func (m *Machine) noteOversize(o *Op, err *run.Error) {
-	s := &m.oversize
-	if refusesResultOf(err, o) && !m.undoing {
-		late := o.canceled && (m.cancelled || s.cleanup)
-		s.results = append(s.results, oversizedResult{seq: o.seq, err: err, fresh: true, late: late, asked: m.seq, undos: len(m.undo)})
+func (s *oversize) noteOversize(o *Op, err *run.Error) {
+	if refusesResultOf(err, o) && !s.compensations.undoing {
+		late := o.canceled && (s.settling.cancelled || s.cleanup)
+		s.results = append(s.results, oversizedResult{seq: o.seq, err: err, fresh: true, late: late, asked: s.ops.last, undos: len(s.compensations.undo)})
 	}
 }
 
 // forgetCaught forgets an oversized result if the workflow's code has reacted to it with new work or a new
 // compensation. It does nothing if the code got several inputs together, because the code may have reacted
 // to another input.
-func (m *Machine) forgetCaught() {
-	if c := &m.call; m.undoing || c.recorded+c.to-c.from != 1 {
+func (s *oversize) forgetCaught() {
+	if c := s.call; s.compensations.undoing || c.recorded+c.to-c.from != 1 {
 		return
 	}
-	m.oversize.results = slices.DeleteFunc(m.oversize.results, func(r oversizedResult) bool {
-		return r.fresh && (len(m.undo) > r.undos || m.hasWorkAfter(r.asked))
+	s.results = slices.DeleteFunc(s.results, func(r oversizedResult) bool {
+		return r.fresh && (len(s.compensations.undo) > r.undos || s.ops.hasWorkAfter(r.asked))
 	})
-}
-
-func (m *Machine) hasWorkAfter(seq uint64) bool {
-	for _, o := range m.ops {
-		if o.seq > seq && o.kind != opTimer {
-			return true
-		}
-	}
-	return false
 }
 
 // noteUnsentEnd remembers that the run's own result, or the next run's input, is too large. This matters
 // only if the workflow's code has compensations, because it is too late to run them.
-func (m *Machine) noteUnsentEnd(err error) {
-	if e := run.ToError(err); e != nil && e.Type == run.ErrorTooLarge && (len(m.undo) > 0 || m.oversize.undoable) {
-		m.oversize.results = append(m.oversize.results, oversizedResult{err: e})
+func (s *oversize) noteUnsentEnd(err error) {
+	if e := run.ToError(err); e != nil && e.Type == run.ErrorTooLarge && (len(s.compensations.undo) > 0 || s.undoable) {
+		s.results = append(s.results, oversizedResult{err: e})
 	}
 }
 
 // ending says which stages of ending the run the workflow's code has reached.
 type ending struct{ cleanup, undoing, ended bool }
 
-func (m *Machine) ending() ending { return ending{m.oversize.cleanup, m.undoing, m.end != nil} }
+func (s *oversize) ending() ending {
+	return ending{s.cleanup, s.compensations.undoing, s.outcome.end != nil}
+}
 
 // haltIfOversized is called after the code has handled its inputs. It stops the code, which pauses the run,
 // if a result that is too large to record makes the workflow's function fail.
 func (m *Machine) haltIfOversized(before ending) {
 	s := &m.oversize
-	if m.halt != nil {
+	if m.outcome.halt != nil {
 		return
 	}
-	goesOn, dry := m.ending() == before, m.end == nil
+	goesOn, dry := m.oversize.ending() == before, m.outcome.end == nil
 	if goesOn {
-		m.forgetCaught()
+		m.oversize.forgetCaught()
 	}
 	for i := range s.results {
 		s.results[i].fresh = false
 	}
-	if !m.watchesOversize() || before.undoing || goesOn || dry && m.code == nil {
+	if !m.oversize.watchesOversize() || before.undoing || goesOn || dry && m.code == nil {
 		return
 	}
 	m.runDry()
-	if m.end == nil { // the dry run did not finish, so the function's error is unknown
-		m.haltBy(&s.results[len(s.results)-1])
-	} else if cause := s.causeOf(m.end.Err); cause != nil {
-		m.haltBy(cause)
+	if m.outcome.end == nil { // the dry run did not finish, so the function's error is unknown
+		m.oversize.haltBy(&s.results[len(s.results)-1])
+	} else if cause := s.causeOf(m.outcome.end.Err); cause != nil {
+		m.oversize.haltBy(cause)
 	} else if dry {
 		s.spent = true
-		m.fail(&Fault{})
+		m.outcome.fail(&Fault{})
 	}
 }
 
 // pauseByOversize pauses the run if a Go workflow has failed because of a result that is too large to
 // record. It is called before the compensations run.
-func (m *Machine) pauseByOversize(err error) {
-	m.forgetCaught()
-	if !m.watchesOversize() {
+func (s *oversize) pauseByOversize(err error) {
+	s.forgetCaught()
+	if !s.watchesOversize() {
 		return
 	}
-	if cause := m.oversize.causeOf(run.ToError(err)); cause != nil {
-		m.haltBy(cause)
+	if cause := s.causeOf(run.ToError(err)); cause != nil {
+		s.haltBy(cause)
 	}
 }
 
-func (m *Machine) watchesOversize() bool {
-	return m.oversize.watched && len(m.oversize.results) > 0 && !m.cancelled
+func (s *oversize) watchesOversize() bool {
+	return s.watched && len(s.results) > 0 && !s.settling.cancelled
 }
 
 // haltBy stops the run's code because of the oversized result r. It discards any outcome that runDry has produced.
-func (m *Machine) haltBy(r *oversizedResult) {
-	m.oversize.uncaught, m.end, m.halt = r, nil, nil
-	m.fail(&Fault{reason: string(event.CodeTooLarge), details: run.Note{Reason: r.advice()}, err: r.err})
+func (s *oversize) haltBy(r *oversizedResult) {
+	s.uncaught, s.outcome.end, s.outcome.halt = r, nil, nil
+	s.outcome.fail(&Fault{reason: string(event.CodeTooLarge), details: run.Note{Reason: r.advice()}, err: r.err})
 }
 
 // runDry fails every operation without executing it, until the code ends. This shows which error the
 // workflow's function returns.
 func (m *Machine) runDry() {
-	for turn := 0; turn < maxDryTurns && !m.halted() && len(m.ops) > 0; turn++ {
-		for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
-			if o := m.ops[seq]; o != nil {
+	for turn := 0; turn < maxDryTurns && !m.outcome.halted() && len(m.ops.open) > 0; turn++ {
+		for _, seq := range slices.Sorted(maps.Keys(m.ops.open)) {
+			if o := m.ops.open[seq]; o != nil {
 				o.resolve(nil, notExecuted())
 			}
 		}
@@ -250,7 +249,7 @@ func (d *Driver) callsAgain() bool {
 	again := s.spent
 	d.caughtOversize = d.caughtOversize || s.spent
 	for _, p := range d.batch {
-		if res := p.result; res != nil && res.Err != nil && !res.Pauses && d.m.mustBlock(res.Seq) {
+		if res := p.result; res != nil && res.Err != nil && !res.Pauses && d.m.oversize.mustBlock(res.Seq) {
 			res.Pauses = true
 			again = true
 		}

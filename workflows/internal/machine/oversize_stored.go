@@ -7,11 +7,10 @@ import "slices"
 
 // mustBlock reports whether a step with an oversized result must block the run, because the workflow's code
 // would neither use nor undo its work.
-func (m *Machine) mustBlock(seq uint64) bool {
-	s := &m.oversize
+func (s *oversize) mustBlock(seq uint64) bool {
 	if s.uncaught != nil && s.uncaught.seq == seq {
 		return true
 	}
-	succeeds := m.end != nil && m.end.Err == nil
+	succeeds := s.outcome.end != nil && s.outcome.end.Err == nil
 	return !succeeds && slices.ContainsFunc(s.results, func(r oversizedResult) bool { return r.late && r.seq == seq })
 }

@@ -35,16 +35,21 @@ type unwinding struct {
 	skipped  int       // number of waits that the dry run has skipped
 	uncaught bool      // the panic has ended its coroutine
 	spent    bool      // the dry run has not paused the run, so a replay is needed
+
+	// The parts of the machine that it uses.
+	calls   *callLog
+	co      *coroutines
+	outcome *outcome
+	replay  *replay
 }
 
 // skipsWait reports whether the calling coroutine is in a dry run, and so must not wait for the operation.
-func (m *Machine) skipsWait(o *Op) bool {
-	u := &m.unwinding
-	if !u.watched || u.skipped >= maxSkippedWaits || m.replay.expects() {
+func (u *unwinding) skipsWait(o *Op) bool {
+	if !u.watched || u.skipped >= maxSkippedWaits || u.replay.expects() {
 		return false
 	}
 	site := panicSite()
-	if site == nil || m.hasBegunBefore(o) {
+	if site == nil || u.calls.hasBegunBefore(o) {
 		return false
 	}
 	if u.site == nil {
@@ -66,19 +71,18 @@ func (u *unwinding) skippedError() error {
 func (u *unwinding) notePanic() { u.uncaught = slices.Equal(u.site, panicSite()) }
 
 // endUnwinding stops the code after a dry run that does not pause the run, and chooses the next trial.
-func (m *Machine) endUnwinding() {
-	u := &m.unwinding
+func (u *unwinding) endUnwinding() {
 	waitsInPanic := func(co *coroutine) bool { return co.unwinds && !co.done }
 	switch {
-	case m.co.stuck || u.site == nil || u.trial == deferredFail && u.uncaught:
+	case u.co.stuck || u.site == nil || u.trial == deferredFail && u.uncaught:
 		return
-	case u.trial == deferredSucceed && (m.halt != nil || u.skipped >= maxSkippedWaits || slices.ContainsFunc(m.co.list, waitsInPanic)):
+	case u.trial == deferredSucceed && (u.outcome.halt != nil || u.skipped >= maxSkippedWaits || slices.ContainsFunc(u.co.list, waitsInPanic)):
 		u.trial = deferredFail // the zero values may have caused another panic, an endless loop or a wait
 	default:
 		u.trial = deferredExecute
 	}
 	u.spent = true
-	m.fail(&Fault{})
+	u.outcome.fail(&Fault{})
 }
 
 var goPanic = goroutines.Function{Name: "runtime.gopanic"}

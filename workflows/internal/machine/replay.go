@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"iter"
@@ -38,10 +37,6 @@ import (
 type replay struct {
 	// This flag is true once the replay has reached the last input of the history.
 	live atomic.Bool
-	// This is the version of the replay algorithm (see package replayrules) that the function Check has inferred
-	// from the history. It is 0 if no version was inferred. It decides how an SDK for another language decodes
-	// values.
-	rules uint32
 	// The list (expected) has the recorded operations that the workflow's code must still ask for after the current
 	// input. The second field (more) is the next input in the history, or zero if there is none.
 	expected []recorded
@@ -142,40 +137,17 @@ func describeRecord(kind string, data []byte) string {
 	return describe(kind, data)
 }
 
-// matchRecorded compares a record from the workflow's code with the next record in the history, and returns
-// that record's revision. If they differ, it stops the code with a Divergence.
-func (m *Machine) matchRecorded(kind string, data []byte) event.Revision {
-	r := &m.replay
-	if len(r.expected) == 0 {
-		m.diverge(r.more, kind, data)
-		return 0
-	}
-	next := r.expected[0]
-	same := next.kind == kind
-	if same && kind != run.KindAttributesSet && !bytes.Equal(next.data, data) {
-		was, is := identityOf(next.data), identityOf(data)
-		same = was == is || was.Seq == is.Seq && was.Attempt == is.Attempt && m.isSameWork(m.ops[is.Seq], next.revision)
-	}
-	if !same {
-		m.diverge(next, kind, data)
-		return 0
-	}
-	r.expected = r.expected[1:]
-	r.matched = m.seq
-	return next.revision
-}
-
 const reasonDivergence = "divergence"
 
 // diverge stops the run's code, because the code has asked for another operation than the history records. It takes
 // the recorded event, and the kind and data of the new operation.
-func (m *Machine) diverge(was recorded, kind string, data []byte) {
+func (out *outcome) diverge(was recorded, kind string, data []byte) {
 	d := &run.Divergence{Revision: was.revision, Recorded: describeRecord(was.kind, was.data), Asked: describeRecord(kind, data)}
 	d.Seq = identityOf(was.data).Seq
 	if d.Seq == 0 {
 		d.Seq = identityOf(data).Seq
 	}
-	m.fail(&Fault{reason: reasonDivergence, details: d, err: d, atCall: true})
+	out.fail(&Fault{reason: reasonDivergence, details: d, err: d, atCall: true})
 }
 
 // open returns the operations that are not done.
@@ -215,9 +187,9 @@ func Check(def *Definition, history []event.Recorded) error {
 	}
 	m := New(def, run, Config{StuckAfter: DefaultStuckAfter, ComparesCalls: true})
 	defer m.Close()
-	m.replay.rules = rulesOfHistory(history)
+	m.rules.inferred = rulesOfHistory(history)
 	if HasFailed(history) {
-		m.inputs.protection.failed = map[uint64]bool{}
+		m.calls.inputs.protection.failed = map[uint64]bool{}
 	}
 	events := eventsOf(history)
 	if err := m.ReadRepairs(events); err != nil {
@@ -227,17 +199,17 @@ func Check(def *Definition, history []event.Recorded) error {
 		return err
 	}
 	m.CallLeft(time.Time{})
-	if m.halt != nil && m.halt.reason == reasonDivergence && len(m.inputs.protection.failed) > 0 {
+	if m.outcome.halt != nil && m.outcome.halt.reason == reasonDivergence && len(m.calls.inputs.protection.failed) > 0 {
 		// If an effect id may now belong to other work, report that problem first. Any other difference may lie
 		// only in the code's reaction to the failure, which a retry discards.
-		if d := m.findAstray(); d != nil {
+		if d := m.calls.findAstray(); d != nil {
 			return d
 		}
 	}
-	if m.halt != nil {
-		return m.halt.err
+	if m.outcome.halt != nil {
+		return m.outcome.halt.err
 	}
-	if d := m.inputs.firstChange(); d != nil {
+	if d := m.calls.inputs.firstChange(); d != nil {
 		return d
 	}
 	return nil
@@ -251,4 +223,15 @@ func eventsOf(history []event.Recorded) iter.Seq2[event.Recorded, error] {
 			}
 		}
 	}
+}
+
+// followsRetriedFailure reports whether the history event with the given revision lies between a failure
+// and the retry that discards that failure.
+func (p *replay) followsRetriedFailure(at event.Revision) bool {
+	for failure, retry := range p.undone {
+		if failure <= at && at < retry {
+			return true
+		}
+	}
+	return false
 }

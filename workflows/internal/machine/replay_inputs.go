@@ -68,49 +68,49 @@ func (c *callInputs) read(seq uint64, id callID) {
 
 // askInput remembers a call, such as a step, that the workflow's code makes, so that compareInputs can
 // compare the call's input with the history.
-func (m *Machine) askInput(o *Op) {
-	c := &m.inputs
-	if len(c.recorded)+len(c.changed) > 0 || !m.replay.live.Load() {
+func (l *callLog) askInput(o *Op) {
+	c := &l.inputs
+	if len(c.recorded)+len(c.changed) > 0 || !l.replay.live.Load() {
 		c.asked = append(c.asked, askedCall{o.seq, callKinds[o.kind], o.name, o.data.id()})
 	}
 }
 
 // cutInputs is called when a replay reaches a reset. Some steps and other calls count as new work from there on, so
 // cutInputs forgets the recorded checksums of their inputs. cutIDs does the same for the hashes of effect ids.
-func (m *Machine) cutInputs(cut, firstFailure event.Revision, isRetry bool) {
-	maps.DeleteFunc(m.inputs.recorded, func(seq uint64, id callID) bool {
+func (l *callLog) cutInputs(cut, firstFailure event.Revision, isRetry bool) {
+	maps.DeleteFunc(l.inputs.recorded, func(seq uint64, id callID) bool {
 		if isRetry {
-			return seq > m.seq && firstFailure <= id.at && id.at < cut
+			return seq > l.ops.last && firstFailure <= id.at && id.at < cut
 		}
 		// Also forget the calls that came after a failure which a retry has discarded. The reset has replaced the
 		// key for their hashes, so findShifted can no longer find them.
-		return id.at < cut && (seq > m.seq || m.ops[seq] != nil || m.followsRetriedFailure(id.at))
+		return id.at < cut && (seq > l.ops.last || l.ops.open[seq] != nil || l.replay.followsRetriedFailure(id.at))
 	})
 }
 
 // compareInputs compares the inputs of the workflow's new calls, such as steps, with the history. It stops
 // the code if a difference must pause the run. None of these calls has started yet.
 func (m *Machine) compareInputs() {
-	if m.halt != nil {
+	if m.outcome.halt != nil {
 		return
 	}
 	d := m.findDifference()
 	if d == nil {
-		d = m.findDroppedAtContinuation()
+		d = m.calls.findDroppedAtContinuation()
 	}
 	if d != nil {
-		m.fail(&Fault{reason: reasonDivergence, details: d, err: d, keepsInputs: true})
+		m.outcome.fail(&Fault{reason: reasonDivergence, details: d, err: d, keepsInputs: true})
 	}
 }
 
 func (m *Machine) findDifference() *run.Divergence {
-	c := &m.inputs
+	c := &m.calls.inputs
 	if len(c.asked)+len(c.recorded) == 0 {
 		return nil
 	}
-	missing := m.findMissing()
-	astray := m.findAstray()
-	d := cmp.Or(m.findMoved(c.takeAsked(), astray), m.misplacedSignal(), astray)
+	missing := m.calls.findMissing()
+	astray := m.calls.findAstray()
+	d := cmp.Or(m.calls.findMoved(c.takeAsked(), astray), m.misplacedSignal(), astray)
 	if c.strict {
 		return cmp.Or(d, missing, c.firstChange())
 	}
@@ -118,26 +118,26 @@ func (m *Machine) findDifference() *run.Divergence {
 }
 
 // findAstray describes the first unfinished call, such as a step, whose effect id may no longer belong to the same work.
-func (m *Machine) findAstray() *run.Divergence {
-	switch p := &m.inputs.protection; {
+func (l *callLog) findAstray() *run.Divergence {
+	switch p := &l.inputs.protection; {
 	case !p.on:
 		return nil
-	case m.rules() < replayrules.Defaults07:
-		return m.guessAstray()
-	case m.endAt != 0 && p.failed == nil:
+	case l.rules.version() < replayrules.Defaults07:
+		return l.guessAstray()
+	case l.outcome.endAt != 0 && p.failed == nil:
 		return nil
 	}
-	return m.findChangedCalls()
+	return l.findChangedCalls()
 }
 
-func (m *Machine) hasResult(call askedCall) bool {
-	return m.ops[call.seq] == nil && !m.inputs.protection.failed[call.seq]
+func (l *callLog) hasResult(call askedCall) bool {
+	return l.ops.open[call.seq] == nil && !l.inputs.protection.failed[call.seq]
 }
 
 // findMissing returns the first recorded call, such as a step, that the code has not made. Only a replay
 // with callInputs.strict reports this, because new code may put other work before a step that is under way.
-func (m *Machine) findMissing() *run.Divergence {
-	c := &m.inputs
+func (l *callLog) findMissing() *run.Divergence {
+	c := &l.inputs
 	if !c.strict {
 		return nil
 	}
@@ -147,11 +147,11 @@ func (m *Machine) findMissing() *run.Divergence {
 	}
 	for _, seq := range slices.Sorted(maps.Keys(c.recorded)) {
 		was := c.recorded[seq]
-		if names[seq] == was.name || m.followsRetriedFailure(was.at) {
+		if names[seq] == was.name || l.replay.followsRetriedFailure(was.at) {
 			continue
 		}
 		d := &run.Divergence{Seq: seq, Revision: was.at, Recorded: fmt.Sprintf("another call %d", seq), Asked: describe("", nil)}
-		if o := m.ops[seq]; o != nil {
+		if o := l.ops.open[seq]; o != nil {
 			d.Asked = describe(o.asking(), o.identity())
 		}
 		return d
@@ -188,10 +188,10 @@ func (c *callInputs) takeAsked() (suspects []askedCall) {
 
 // findMoved describes the first call that has got another call's recorded input. It leaves an input that moves between
 // unfinished calls to the question in astray, if there is one.
-func (m *Machine) findMoved(suspects []askedCall, astray *run.Divergence) *run.Divergence {
+func (l *callLog) findMoved(suspects []askedCall, astray *run.Divergence) *run.Divergence {
 	asks := astray != nil && run.Question(astray) != nil
 	for _, call := range suspects {
-		if from, ok := m.inputs.displaced[call.id.input]; ok && (!asks || m.hasResult(call) || m.hasResult(from)) {
+		if from, ok := l.inputs.displaced[call.id.input]; ok && (!asks || l.hasResult(call) || l.hasResult(from)) {
 			return &run.Divergence{
 				Seq: call.seq, Revision: from.id.at, Input: run.InputMoved,
 				Recorded: "the input of " + from.String(), Asked: call.String() + " with that input",
@@ -213,8 +213,8 @@ func (c *callInputs) firstChange() *run.Divergence {
 // noteChangedInputs adds KindInputChanged records to the run's next commit. They tell readers that a call, such as a
 // step, got a different input in a replay. A history gets at most one such event for each name of a call.
 func (d *Driver) noteChangedInputs(a *run.Advance) {
-	c := &d.m.inputs
-	if d.m.halt != nil || len(a.Records) == 0 && d.m.underway == 0 {
+	c := &d.m.calls.inputs
+	if d.m.outcome.halt != nil || len(a.Records) == 0 && d.m.steps.underway == 0 {
 		return
 	}
 	var notes []run.Record
@@ -251,7 +251,7 @@ func (r *replay) compareWait(o *Op, kind string, data []byte) {
 // warnOfChangedWait logs the first changed wait that is still open after a replay.
 func (d *Driver) warnOfChangedWait() {
 	for _, wait := range d.m.replay.changedWaits {
-		if !wait.op.done && d.m.halt == nil {
+		if !wait.op.done && d.m.outcome.halt == nil {
 			d.log.Warn(warnings.ChangedWait, "the workflow's code has changed a wait that has begun; the run keeps the recorded duration or match",
 				"run", d.run.ID, "workflow", d.run.Type, "recorded", wait.recorded, "asked", wait.asked)
 			break

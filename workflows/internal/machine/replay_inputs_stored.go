@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
 )
 
@@ -22,38 +21,38 @@ import (
 
 // guessAstray describes the first call, such as a step, whose effect id may no longer belong to the same
 // work. If an operator has accepted that risk for a step, the step gets a new id instead.
-func (m *Machine) guessAstray() *run.Divergence {
-	c := &m.inputs
-	if m.end != nil && c.protection.failed == nil {
+func (l *callLog) guessAstray() *run.Divergence {
+	c := &l.inputs
+	if l.outcome.end != nil && c.protection.failed == nil {
 		return nil
 	}
 	var unchanged map[[2]string]bool
 	for _, call := range c.asked {
 		was, ok := c.recorded[call.seq]
-		if !ok || was.input == call.id.input || m.hasResult(call) {
+		if !ok || was.input == call.id.input || l.hasResult(call) {
 			continue
 		}
 		accepted := was.at < c.protection.accepted
 		if was.name != call.id.name {
-			if !accepted && m.looksRenamed(call, was) {
+			if !accepted && l.looksRenamed(call, was) {
 				return renamedCall(call, was)
 			}
 			continue
 		}
 		if unchanged == nil {
-			unchanged = m.unchangedNames()
+			unchanged = l.unchangedNames()
 		}
 		// Only a step can get a new effect id. For a request or a child run it is too late: the cluster has
 		// sent or started it.
-		getsID := call.kind == callKinds[opStep] && m.showsHashes()
-		switch o := m.ops[call.seq]; {
+		getsID := call.kind == callKinds[opStep] && l.rules.showsHashes()
+		switch o := l.ops.open[call.seq]; {
 		case !unchanged[[2]string{call.kind, call.name}]:
 		case !accepted:
 			return replacedCall(call, was, getsID)
 		case getsID && o != nil:
 			delete(c.recorded, o.seq)
-			m.ids.forget(o.seq)
-			m.ids.give(o)
+			l.ids.forget(o.seq)
+			l.ids.give(o)
 			o.heartbeat = nil
 		}
 	}
@@ -62,32 +61,28 @@ func (m *Machine) guessAstray() *run.Divergence {
 
 // forgetHeartbeats is called when a replay reads a new effect id for a step. It discards the earlier
 // heartbeats, because they describe other work.
-func (m *Machine) forgetHeartbeats(seq uint64, before event.Revision) {
-	p := &m.inputs.protection
+func (l *callLog) forgetHeartbeats(seq uint64, before event.Revision) {
+	p := &l.inputs.protection
 	if p.renewed == nil {
 		p.renewed = map[uint64]event.Revision{}
 	}
 	p.renewed[seq] = before
-	if o := m.ops[seq]; o != nil {
+	if o := l.ops.open[seq]; o != nil {
 		o.heartbeat = nil
 	}
 }
-
-// showsHashes reports whether the run's effect ids are made from hashes. Unlike machine.hashed, it also
-// works in Check, which must infer the answer from the history.
-func (m *Machine) showsHashes() bool { return m.hashed() || m.replay.rules >= replayrules.HashedIDs }
 
 // unchangedNames groups the finished calls (steps, requests and so on) by kind and name. For each group, it reports
 // whether all inputs match the history.
 //
 // It skips Send commands, which have no names. It also skips names for which the run has already continued with a
 // changed input.
-func (m *Machine) unchangedNames() map[[2]string]bool {
-	c := &m.inputs
+func (l *callLog) unchangedNames() map[[2]string]bool {
+	c := &l.inputs
 	unchanged := map[[2]string]bool{}
 	for _, call := range c.asked {
 		was, ok := c.recorded[call.seq]
-		if !ok || !m.hasResult(call) || call.kind == callKinds[opSend] || slices.Contains(c.noted, call.name) {
+		if !ok || !l.hasResult(call) || call.kind == callKinds[opSend] || slices.Contains(c.noted, call.name) {
 			continue
 		}
 		name := [2]string{call.kind, call.name}
@@ -100,17 +95,17 @@ func (m *Machine) unchangedNames() map[[2]string]bool {
 
 // looksRenamed reports whether newly deployed code seems to have renamed a step. It compares the code's call with
 // the call that the history records under the same number.
-func (m *Machine) looksRenamed(call askedCall, was callID) bool {
-	if was.value != call.id.value || !m.showsHashes() || m.followsRetriedFailure(was.at) {
+func (l *callLog) looksRenamed(call askedCall, was callID) bool {
+	if was.value != call.id.value || !l.rules.showsHashes() || l.replay.followsRetriedFailure(was.at) {
 		return false
 	}
-	for _, o := range m.ops {
-		if m.hashOf(o) == was.hash {
+	for _, o := range l.ops.open {
+		if l.hashOf(o) == was.hash {
 			return false // the recorded step still exists under another number
 		}
 	}
-	for _, other := range m.inputs.recorded {
-		if other.hash == m.ids.bySeq[call.seq].hash {
+	for _, other := range l.inputs.recorded {
+		if other.hash == l.ids.bySeq[call.seq].hash {
 			return false // this call is recorded under another number
 		}
 	}
@@ -140,8 +135,8 @@ func replacedCall(call askedCall, was callID, getsID bool) *run.Divergence {
 // misplacedSignal returns the difference in the counts of a run with older rules, if a finished call has
 // got another input too. A signal then reaches no call, or two calls.
 func (m *Machine) misplacedSignal() *run.Divergence {
-	if slices.ContainsFunc(m.inputs.changed, m.hasResult) {
-		return m.taken.differs
+	if slices.ContainsFunc(m.calls.inputs.changed, m.calls.hasResult) {
+		return m.inbox.taken.differs
 	}
 	return nil
 }

@@ -22,19 +22,6 @@ type asked struct {
 	at   event.Revision // the record's revision; 0 if the record is new, or the operation needs none
 }
 
-// emitOpen records the start of an operation with machine.emit. It keeps the record, so that a reset can repeat it.
-func (m *Machine) emitOpen(o *Op, kind string, data []byte, do run.Command) {
-	if m.hold(o) {
-		o.opened = asked{kind: kind, data: data, do: do}
-		return
-	}
-	if m.reuseResult(o) {
-		return
-	}
-	m.replay.compareWait(o, kind, data)
-	o.opened = asked{kind, data, do, m.emit(kind, data, m.withIDs(o, do))}
-}
-
 // applyReset continues the run at the point where a reset has cut the history. The open operations belonged to the
 // old run, so the worker asks the cluster for them again.
 //
@@ -46,8 +33,8 @@ func (m *Machine) emitOpen(o *Op, kind string, data []byte, do run.Command) {
 // After a retry of the run, the worker asks for the operations in the same way, but the cluster continues
 // the earlier work instead of starting it again. Steps keep their heartbeats.
 func (m *Machine) applyReset(cut event.Revision, reset *run.ResetRecord) {
-	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
-		o := m.ops[seq]
+	for _, seq := range slices.Sorted(maps.Keys(m.ops.open)) {
+		o := m.ops.open[seq]
 		if o == nil || o.done {
 			continue // an earlier iteration of this loop has ended the operation
 		}
@@ -66,14 +53,14 @@ func (m *Machine) applyReset(cut event.Revision, reset *run.ResetRecord) {
 			// The step must wait in its queue again, because its permit or its place there belonged to the old run.
 			o.leaveAsked(opBlocked)
 			o.claims = false
-			m.begin(o)
+			m.steps.begin(o)
 		case behind: // the operation was opened after the reset, so it belongs to the new run
 		case o.kind == opChild && slices.Contains(reset.Children, o.seq):
 		case o.kind == opStep && o.state == opBackoff:
 			o.attempt++
-			m.begin(o)
+			m.steps.begin(o)
 		case o.kind == opStep && o.state == opAsked && o.step.Once():
-			m.emitStarted(o)
+			m.steps.emitStarted(o)
 		case o.kind == opRequest:
 			if o.state == opBackoff {
 				o.attempt++
@@ -81,13 +68,13 @@ func (m *Machine) applyReset(cut event.Revision, reset *run.ResetRecord) {
 			}
 			m.send(o)
 		case o.kind == opTimer, o.kind == opEvent, o.kind == opChild, o.kind == opSend:
-			m.emitOpen(o, o.opened.kind, o.opened.data, o.opened.do)
+			m.recorder.emitOpen(o, o.opened.kind, o.opened.data, o.opened.do)
 			if o.kind == opChild && o.canceled {
-				m.emitSeq(run.KindChildCanceled, o.seq, o.closing)
+				m.recorder.emitSeq(run.KindChildCanceled, o.seq, o.closing)
 			}
 		}
 	}
-	m.applyRetry()
+	m.steps.applyRetry()
 	m.releaseAll(cut)
 }
 
@@ -102,7 +89,7 @@ func (m *Machine) ReadRepairs(history iter.Seq2[event.Recorded, error]) error {
 		case run.KindReset:
 			err = m.readReset(&e)
 		case run.KindChangesAnswered:
-			err = m.readAnswers(&e)
+			err = m.calls.readAnswers(&e)
 		}
 		if err != nil {
 			return err
@@ -135,7 +122,7 @@ func (m *Machine) readReset(e *event.Recorded) error {
 // It reports whether the input is fully handled. It reports false for a step's failure, which the caller must still
 // apply so that the step waits.
 func (m *Machine) holdForRetry(in input) bool {
-	o := m.ops[identityOf(in.data).Seq]
+	o := m.ops.open[identityOf(in.data).Seq]
 	if o == nil {
 		return false
 	}

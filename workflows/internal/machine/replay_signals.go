@@ -71,9 +71,9 @@ func (t *takenSignals) cut(at event.Revision) {
 }
 
 // unrecordedTaken returns the counts that the history must still get.
-func (m *Machine) unrecordedTaken() (counts []ids.Taken) {
-	t := &m.taken
-	if !t.changed || !m.hashed() {
+func (box *inbox) unrecordedTaken() (counts []ids.Taken) {
+	t := &box.taken
+	if !t.changed || !box.rules.hashed() {
 		return nil
 	}
 	room := maxTakenNames - len(t.recorded)
@@ -92,60 +92,60 @@ func (m *Machine) unrecordedTaken() (counts []ids.Taken) {
 
 // needsEventForTaken reports whether a call of the code has taken signals, and has no record to carry the counts. That
 // happens if the history has its inputs already, such as the signals that came with the run's start.
-func (m *Machine) needsEventForTaken(records []run.Record) bool {
-	return lastEventOf(records) == nil && m.end == nil && m.rules() >= replayrules.Defaults07 && len(m.unrecordedTaken()) > 0
+func (box *inbox) needsEventForTaken(records []run.Record) bool {
+	return lastEventOf(records) == nil && box.outcome.end == nil && box.rules.version() >= replayrules.Defaults07 && len(box.unrecordedTaken()) > 0
 }
 
 // recordTaken adds the changed counts to the last of the records that describe a call of the workflow's code.
-func (m *Machine) recordTaken(records []run.Record) {
+func (box *inbox) recordTaken(records []run.Record) {
 	last := lastEventOf(records)
 	if last == nil {
 		return
 	}
-	for _, count := range m.unrecordedTaken() {
-		m.taken.note(count)
+	for _, count := range box.unrecordedTaken() {
+		box.taken.note(count)
 		last.AddWords(count.String())
 	}
-	m.taken.changed = false
+	box.taken.changed = false
 }
 
 // compareTaken is called when a replay has given the code all inputs before the next one, which is zero at the
 // history's end. It compares the counts of signals with the counts that these inputs record.
-func (m *Machine) compareTaken(next recorded) {
-	t := &m.taken
+func (box *inbox) compareTaken(next recorded) {
+	t := &box.taken
 	var stated []uint32
 	for len(t.ahead) > 0 && (next.kind == "" || t.ahead[0].at < next.revision) {
-		if r := t.ahead[0]; !m.followsRetriedFailure(r.at) {
+		if r := t.ahead[0]; !box.replay.followsRetriedFailure(r.at) {
 			t.note(r.Taken)
 			stated = append(stated, r.Name)
 		}
 		t.ahead = t.ahead[1:]
 	}
-	if m.halt != nil || !m.inputs.protection.on && !m.inputs.strict {
+	if box.outcome.halt != nil || !box.calls.inputs.protection.on && !box.calls.inputs.strict {
 		return
 	}
-	exact := m.rules() >= replayrules.Defaults07
-	if atRest := next.kind == "" && m.replay.rests && m.endAt == 0; exact && (len(stated) > 0 || atRest) {
+	exact := box.rules.version() >= replayrules.Defaults07
+	if atRest := next.kind == "" && box.replay.rests && box.outcome.endAt == 0; exact && (len(stated) > 0 || atRest) {
 		stated = slices.Sorted(maps.Keys(t.recorded))
 	}
 	i := slices.IndexFunc(stated, func(name uint32) bool { return t.counts[name] != t.recorded[name] })
 	if i < 0 || t.differs != nil {
 		return
 	}
-	t.differs = m.otherCount(stated[i])
+	t.differs = box.otherCount(stated[i])
 	if exact {
-		m.fail(&Fault{reason: reasonDivergence, details: t.differs, err: t.differs})
+		box.outcome.fail(&Fault{reason: reasonDivergence, details: t.differs, err: t.differs})
 	}
 }
 
-func (m *Machine) otherCount(sum uint32) *run.Divergence {
-	name := m.taken.names[sum]
-	if i := slices.IndexFunc(m.unread, func(s run.SignalReceived) bool { return ids.NameSum(s.Name) == sum }); i >= 0 {
-		name = m.unread[i].Name
+func (box *inbox) otherCount(sum uint32) *run.Divergence {
+	name := box.taken.names[sum]
+	if i := slices.IndexFunc(box.unread, func(s run.SignalReceived) bool { return ids.NameSum(s.Name) == sum }); i >= 0 {
+		name = box.unread[i].Name
 	}
 	return &run.Divergence{
-		Revision: m.replay.played, Input: run.InputMoved,
-		Recorded: fmt.Sprintf("that the code took %s named %q", event.FormatCount(m.taken.recorded[sum], "signal"), name),
-		Asked:    fmt.Sprint(m.taken.counts[sum], " of these signals"),
+		Revision: box.replay.played, Input: run.InputMoved,
+		Recorded: fmt.Sprintf("that the code took %s named %q", event.FormatCount(box.taken.recorded[sum], "signal"), name),
+		Asked:    fmt.Sprint(box.taken.counts[sum], " of these signals"),
 	}
 }

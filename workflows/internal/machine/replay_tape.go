@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
 )
@@ -56,20 +57,12 @@ func (t *tape) isQuiet(i int) bool {
 	return len(t.asked) == asked
 }
 
-// lacksStep reports whether the given inputs have the result of a step for which the workflow's code has not asked yet.
-func (m *Machine) lacksStep(inputs []recorded) bool {
-	return slices.ContainsFunc(inputs, func(r recorded) bool {
-		isResult := r.kind == run.KindStepCompleted || r.kind == run.KindStepFailed || r.kind == run.KindStepHeartbeat || r.kind == run.KindStepResolved
-		return isResult && identityOf(r.data).Seq > m.seq
-	})
-}
-
 // forgetsLoss reports whether the inputs contain a KindWorkerLost event that a retry of the run discards.
 //
 // The workflow's code must not get that event together with an earlier retry. The event would be applied last, and
 // would block the step's new attempt for ever.
-func (m *Machine) forgetsLoss(inputs []recorded) bool {
-	return slices.ContainsFunc(inputs, func(r recorded) bool { return r.kind == run.KindWorkerLost && m.replay.undone[r.revision] != 0 })
+func (p *replay) forgetsLoss(inputs []recorded) bool {
+	return slices.ContainsFunc(inputs, func(r recorded) bool { return r.kind == run.KindWorkerLost && p.undone[r.revision] != 0 })
 }
 
 // resolvesStep reports whether the inputs contain a result or an error that a person has given to a step, and that the
@@ -77,8 +70,8 @@ func (m *Machine) forgetsLoss(inputs []recorded) bool {
 //
 // The workflow's code must not get that input together with a later reset. The input would be applied last, so the reset
 // would first record a start of the step that never happens.
-func (m *Machine) resolvesStep(inputs []recorded) bool {
-	return slices.ContainsFunc(inputs, func(r recorded) bool { return r.kind == run.KindStepResolved && m.replay.undone[r.revision] == 0 })
+func (p *replay) resolvesStep(inputs []recorded) bool {
+	return slices.ContainsFunc(inputs, func(r recorded) bool { return r.kind == run.KindStepResolved && p.undone[r.revision] == 0 })
 }
 
 // isFull reports whether the buffered groups of inputs are complete and can be replayed. The argument is the kind
@@ -128,7 +121,7 @@ func (t *tape) clear() {
 // inputs that it has not handled before.
 //
 // replayAll returns an error only if the history cannot be read. If the code differs from the history, it sets
-// m.halt.
+// m.outcome.halt.
 func (m *Machine) Replay(history iter.Seq2[event.Recorded, error], now time.Time) error {
 	replay := m.replayHistory
 	if m.code != nil {
@@ -144,7 +137,7 @@ func (m *Machine) replayHistory(history iter.Seq2[event.Recorded, error], now ti
 	if err := m.playHistory(history, now); err != nil {
 		return err
 	}
-	m.judgeDoubt()
+	m.values.judgeDoubt()
 	if len(m.left) == 0 { // otherwise compare later: a reset in m.left may invalidate the recorded input checksums
 		m.compareInputs()
 	}
@@ -173,8 +166,11 @@ func (m *Machine) playHistory(history iter.Seq2[event.Recorded, error], now time
 		}
 		r := recorded{kind: kind, data: e.Data, time: e.Time, revision: e.Revision}
 		m.replay.seen = e.Revision
-		m.readIDs(kind, &e)
-		m.taken.read(&e)
+		m.calls.readIDs(kind, &e)
+		if m.values.decoding.countedFrom == 0 && ids.BeginsCounting(&e.Event) {
+			m.values.decoding.countedFrom = e.Revision
+		}
+		m.inbox.taken.read(&e)
 		m.replay.noteRest(kind, &e)
 		switch classOf(kind) {
 		case classNote:
@@ -228,7 +224,7 @@ func (m *Machine) playEnd(t *tape, now time.Time) {
 			played = called
 			// Join the remaining inputs only if that is safe. If the workflow's code gets them all at once,
 			// it may number its steps in another order.
-			if rest := t.inputs[begin:]; !m.lacksStep(rest) && !m.hasPassed() && !m.forgetsLoss(rest) && !m.resolvesStep(rest) {
+			if rest := t.inputs[begin:]; !m.ops.lacksStep(rest) && !m.recorder.hasPassed() && !m.replay.forgetsLoss(rest) && !m.replay.resolvesStep(rest) {
 				break
 			}
 		}
@@ -277,17 +273,17 @@ func (m *Machine) playOne(t *tape, from, to int, next recorded) bool {
 	}
 	_, asked := t.begins(from)
 	m.replay.expected, m.replay.more = t.asked[asked:t.calls[to-1].asked], next
-	skipped := m.skipDropped()
+	skipped := m.calls.skipDropped()
 	if m.code != nil {
 		m.code.marks = marksOf(m.replay.expected)
 		skipped += m.skipOptionalMarks()
 	}
 	for i := from; i < to; i++ {
 		begin, _ := t.begins(i)
-		if cut := t.inputs[begin]; i > from && m.end != nil && m.endAt != 0 && m.endAt < cut.revision {
-			m.diverge(cut, run.KindCompleted, nil)
+		if cut := t.inputs[begin]; i > from && m.outcome.end != nil && m.outcome.endAt != 0 && m.outcome.endAt < cut.revision {
+			m.outcome.diverge(cut, run.KindCompleted, nil)
 		}
-		if m.halted() {
+		if m.outcome.halted() {
 			break
 		}
 		c := &t.calls[i]
@@ -301,19 +297,19 @@ func (m *Machine) playOne(t *tape, from, to int, next recorded) bool {
 		m.giveAll(t.inputs[begin:c.inputs])
 		m.callCode()
 	}
-	m.events += skipped
-	m.compareTaken(next)
-	if m.halt == nil && len(m.replay.expected) > 0 {
-		m.diverge(m.replay.expected[0], "", nil)
+	m.recorder.events += skipped
+	m.inbox.compareTaken(next)
+	if m.outcome.halt == nil && len(m.replay.expected) > 0 {
+		m.outcome.diverge(m.replay.expected[0], "", nil)
 	}
-	if m.halt == nil && m.end != nil && next.kind != "" {
-		m.diverge(next, run.KindCompleted, nil)
+	if m.outcome.halt == nil && m.outcome.end != nil && next.kind != "" {
+		m.outcome.diverge(next, run.KindCompleted, nil)
 	}
-	// Remove finished steps from m.todo now and then, and at the end of the replay.
-	if len(m.todo) > 64+2*len(m.ops) || next.kind == "" {
-		m.todo = open(m.todo)
+	// Remove finished steps from m.steps.todo now and then, and at the end of the replay.
+	if len(m.steps.todo) > 64+2*len(m.ops.open) || next.kind == "" {
+		m.steps.todo = open(m.steps.todo)
 	}
-	return !m.halted()
+	return !m.outcome.halted()
 }
 
 func (m *Machine) giveAll(inputs []recorded) {
@@ -326,7 +322,7 @@ func (m *Machine) giveAll(inputs []recorded) {
 // inputs that are left over from the replay.
 func (m *Machine) callAt(now time.Time) {
 	m.call.at, m.call.live = now, true
-	m.arrivals.ordered = m.ordersInputs()
+	m.arrivals.ordered = m.rules.ordersInputs()
 	m.giveAll(m.left)
 	m.left = nil
 }
@@ -343,12 +339,12 @@ func (m *Machine) CallLeft(now time.Time) {
 // PreviewEntries calls the workflow's code with the inputs that no worker has consumed yet, so that a query
 // reflects them. It skips updates, because they may still be refused.
 func (m *Machine) PreviewEntries(entries []run.Entry, now time.Time) {
-	if m.run.Rules >= replayrules.AllInputs && !m.halted() {
+	if m.run.Rules >= replayrules.AllInputs && !m.outcome.halted() {
 		m.callAt(now)
 	}
 	for i := range entries {
 		e := &entries[i]
-		if e.Kind == run.KindUpdate || m.halted() {
+		if e.Kind == run.KindUpdate || m.outcome.halted() {
 			continue
 		}
 		m.give(input{kind: e.Kind, time: e.Time, data: e.Data})
@@ -356,7 +352,7 @@ func (m *Machine) PreviewEntries(entries []run.Entry, now time.Time) {
 			m.callCode()
 		}
 	}
-	if m.call.open && !m.halted() {
+	if m.call.open && !m.outcome.halted() {
 		m.callCode()
 	}
 	m.call = call{}

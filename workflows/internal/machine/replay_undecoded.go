@@ -33,61 +33,61 @@ type doubt struct {
 
 // cannotDecode counts a decoding error in Go code, and returns it as an *Error. It does not return if the error
 // pauses the run.
-func (m *Machine) cannotDecode(of, what string, err error) *run.Error {
-	m.co.leaveIfAbandoned()
+func (vc *valueChecks) cannotDecode(of, what string, err error) *run.Error {
+	vc.co.leaveIfAbandoned()
 	e := Undecodable(what, err)
-	if !m.co.current.readOnly {
-		m.takeUndecoded(foreign.Undecoded{Of: of, Message: e.Message})
+	if !vc.co.current.readOnly {
+		vc.takeUndecoded(foreign.Undecoded{Of: of, Message: e.Message})
 	}
 	return e
 }
 
-func (m *Machine) takeUndecoded(u foreign.Undecoded) {
-	c, from := &m.call, m.decoding.countedFrom
+func (vc *valueChecks) takeUndecoded(u foreign.Undecoded) {
+	c, from := vc.call, vc.decoding.countedFrom
 	c.undecoded++
 	switch {
 	case c.undecoded <= c.wasUndecoded:
-	case c.replays == 0 && (m.run.Advance > 0 || !m.hasPassed()):
+	case c.replays == 0 && (vc.run.Advance > 0 || !vc.recorder.hasPassed()):
 		// The inputs are new and not replayed, so the workflow's code gets the error. The condition
 		// excludes the first inputs after a retry of the run, which the code may have handled before.
 	case u.Of == foreign.OfUpdate, from != 0 && (c.replays == 0 || c.replays >= from):
 		// An earlier execution has decoded this value, so pause the run. Either the history counts all
 		// decoding errors here and lacks this error, or the value is an update that was accepted.
-		m.pauseByValue(u.Message)
+		vc.outcome.pauseByValue(u.Message)
 	case c.replays != 0:
-		m.decoding.doubt = &doubt{u, m.seq}
+		vc.decoding.doubt = &doubt{u, vc.ops.last}
 	}
 }
 
 // judgeDoubt is called at the end of a replay. It pauses the run if a decoding error has led the workflow's
 // code away from its history. It covers the older part of a history, which does not record such errors.
-func (m *Machine) judgeDoubt() {
-	d := m.decoding.doubt
+func (vc *valueChecks) judgeDoubt() {
+	d := vc.decoding.doubt
 	if d == nil {
 		return
 	}
-	fails := m.end != nil && m.endAt == 0 && m.end.Status == run.Failed
+	fails := vc.outcome.end != nil && vc.outcome.endAt == 0 && vc.outcome.end.Status == run.Failed
 	// New work after an invalid signal does not prove that the workflow's code has left its history. Code
 	// often catches that error, and then starts a step that may not be recorded yet.
-	works := m.end != nil || m.seq > d.seq && d.Of != foreign.OfSignal
-	diverges := m.halt != nil && m.halt.reason == reasonDivergence
-	wentOn := m.replay.matched > d.seq || m.endAt != 0
-	if diverges && !wentOn || m.halt == nil && (fails || works && !wentOn) {
-		m.halt = nil
-		m.pauseByValue(d.Message)
+	works := vc.outcome.end != nil || vc.ops.last > d.seq && d.Of != foreign.OfSignal
+	diverges := vc.outcome.halt != nil && vc.outcome.halt.reason == reasonDivergence
+	wentOn := vc.replay.matched > d.seq || vc.outcome.endAt != 0
+	if diverges && !wentOn || vc.outcome.halt == nil && (fails || works && !wentOn) {
+		vc.outcome.halt = nil
+		vc.outcome.pauseByValue(d.Message)
 	}
 }
 
-func (m *Machine) pauseByValue(message string) {
+func (out *outcome) pauseByValue(message string) {
 	e := run.Invalid("the code cannot decode the recorded %s", errortext.Cut(message, run.MaxMessage))
-	m.fail(&Fault{reason: reasonUndecodable, details: run.Note{Reason: e.Message}, err: e})
+	out.fail(&Fault{reason: reasonUndecodable, details: run.Note{Reason: e.Message}, err: e})
 }
 
 // announcesCounts reports whether the run's next commit must carry the marker ids.CountsUndecoded. The marker says that
 // the history counts all decoding errors from there on. announcesCounts returns true at most once.
-func (m *Machine) announcesCounts() bool {
-	d := &m.decoding
-	due := !d.announced && d.countedFrom == 0 && m.hashed()
+func (vc *valueChecks) announcesCounts() bool {
+	d := &vc.decoding
+	due := !d.announced && d.countedFrom == 0 && vc.rules.hashed()
 	d.announced = true
 	return due
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
-	"strconv"
 	"strings"
 	"time"
 
@@ -74,18 +72,18 @@ func (m *Machine) send(o *Op) {
 		return
 	}
 	data := run.MustMarshal(run.RequestRecord{Seq: o.seq, Name: r.typ, Attempt: o.attempt, Timeout: r.options.Timeout.String(), Compensation: o.compensates()})
-	m.emitOpen(o, run.KindRequestSent, data, run.SendRequest{Seq: o.seq, Stream: r.options.Stream, Event: e, Timeout: r.options.Timeout})
+	m.recorder.emitOpen(o, run.KindRequestSent, data, run.SendRequest{Seq: o.seq, Stream: r.options.Stream, Event: e, Timeout: r.options.Timeout})
 }
 
 func (m *Machine) applyExpired(in input, seq uint64) {
-	if o := m.find(in, seq, opRequest); o != nil && o.state == opAsked {
+	if o := m.recorder.find(in, seq, opRequest); o != nil && o.state == opAsked {
 		o.inDoubt = true
 		m.failRequest(o, NewTimeout("request", nil))
 	}
 }
 
 func (m *Machine) applyResponse(in input, r run.ResponseReceived) {
-	o := m.find(in, r.Seq, opRequest)
+	o := m.recorder.find(in, r.Seq, opRequest)
 	if o == nil || o.state != opAsked {
 		return
 	}
@@ -127,22 +125,15 @@ func problemOf(data []byte) *run.Error {
 
 // failRequest sets the timer for a request's next attempt, or fails the request if it cannot be retried.
 func (m *Machine) failRequest(o *Op, err *run.Error) {
-	wait, again := o.request.options.Retry.again(o.attempt, err, func() float64 { return m.jitter(o) })
+	wait, again := o.request.options.Retry.again(o.attempt, err, func() float64 { return m.seeds.jitter(o) })
 	if !again || m.isLong() {
-		m.noteOversize(o, err)
+		m.oversize.noteOversize(o, err)
 		o.resolve(nil, err)
 		return
 	}
 	o.leaveAsked(opBackoff)
 	failed := &run.FailedRequest{Name: o.name, Attempt: o.attempt, Error: errortext.Cut(err.Error(), maxRequestErrorBytes)}
-	m.emitOpen(o, run.KindTimerSet, run.MustMarshal(run.TimerRecord{Seq: o.seq, For: wait.String(), Failed: failed}), run.SetTimer{Seq: o.seq, After: wait})
-}
-
-// jitter returns a pseudo-random number in [0, 1) for the operation's current attempt. Each replay gets the
-// same number.
-func (m *Machine) jitter(o *Op) float64 {
-	seed, _ := strconv.ParseUint(m.begun.Seed, 10, 64)
-	return rand.New(rand.NewPCG(seed, o.seq<<16|uint64(o.attempt))).Float64()
+	m.recorder.emitOpen(o, run.KindTimerSet, run.MustMarshal(run.TimerRecord{Seq: o.seq, For: wait.String(), Failed: failed}), run.SetTimer{Seq: o.seq, After: wait})
 }
 
 // StartRequest implements workflows.Request.Start.
@@ -153,7 +144,7 @@ func StartRequest(ctx Context, typ string, options RequestOptions, in any) *Op {
 	if o.done {
 		return o
 	}
-	data, err := m.encodeSent("data of request "+typ, in, lossless.OwnType)
+	data, err := m.values.encodeSent("data of request "+typ, in, lossless.OwnType)
 	timeout := cmp.Or(options.Timeout, DefaultRequestTimeout)
 	options.Timeout = min(max(run.MinRequestTimeout, timeout), run.MaxRequestTimeout)
 	if err == nil && options.Timeout != timeout && !m.replay.recorded(run.KindRequestSent, o.seq) {
@@ -164,7 +155,7 @@ func StartRequest(ctx Context, typ string, options RequestOptions, in any) *Op {
 		return o
 	}
 	o.request = &requestCall{typ, options, data}
-	m.identify(o, data, options.Stream, options.Subject)
+	m.calls.identify(o, data, options.Stream, options.Subject)
 	o.attempt = 1
 	m.send(o)
 	return o

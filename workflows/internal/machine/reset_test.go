@@ -66,11 +66,11 @@ func TestARunThatWasResetAsksAgainForWhatItWaitsFor(t *testing.T) {
 			}
 		}
 	}, time.Time{})
-	if err != nil || m.halt != nil {
-		t.Fatalf("replay: %v, %+v", err, m.halt)
+	if err != nil || m.outcome.halt != nil {
+		t.Fatalf("replay: %v, %+v", err, m.outcome.halt)
 	}
 	var got []string
-	records, _ := m.take(len(m.out), &new(run.Advance).Effects)
+	records, _ := m.recorder.take(len(m.recorder.out), &new(run.Advance).Effects)
 	for _, r := range records {
 		got = append(got, fmt.Sprintf("%s %T", r.Kind, r.Do))
 		if c, ok := r.Do.(run.SendRequest); ok && c.Event.ID != "9/5/1" {
@@ -81,7 +81,7 @@ func TestARunThatWasResetAsksAgainForWhatItWaitsFor(t *testing.T) {
 	if s := strings.Join(got, "; "); s != want {
 		t.Errorf("asked again for\n\t%s, want\n\t%s", s, want)
 	}
-	if o := m.ops[6]; o.state != opAsked || o.attempt != 2 || o.heartbeat != nil || !slices.Contains(m.todo, o) {
+	if o := m.ops.open[6]; o.state != opAsked || o.attempt != 2 || o.heartbeat != nil || !slices.Contains(m.steps.todo, o) {
 		t.Errorf("the step that was to be tried again: %+v", o)
 	}
 }

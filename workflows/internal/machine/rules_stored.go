@@ -12,8 +12,16 @@ import (
 // they give its history its meaning. Only workflow code follows these rules. Steps follow them in three things: their
 // effect ids, their tolerance of lossy values (values_stored.go), and the ids of their delayed events.
 
-// rules returns the rules of the machine's run, also if Check has only the run's history.
-func (m *Machine) rules() uint32 { return max(m.run.Rules, m.replay.rules) }
+// rules is the version of the replay algorithm that a run follows; see package replayrules.
+type rules struct {
+	assigned uint32 // as the leader has named it
+	// inferred is the version that Check has read from the history, or 0. It decides how an SDK for another language
+	// decodes values.
+	inferred uint32
+}
+
+// version returns the rules of the machine's run, also if Check has only the run's history.
+func (r *rules) version() uint32 { return max(r.assigned, r.inferred) }
 
 // rulesOfHistory returns the replay rules that a history shows, or 0 if it shows none.
 func rulesOfHistory(history []event.Recorded) (rules uint32) {
@@ -28,4 +36,19 @@ func rulesOfHistory(history []event.Recorded) (rules uint32) {
 		}
 	}
 	return rules
+}
+
+// hashed reports whether the run's effect ids are made from hashes. Otherwise they are made from counters.
+func (r *rules) hashed() bool { return r.assigned >= replayrules.HashedIDs }
+
+// showsHashes reports whether the run's effect ids are made from hashes. Unlike rules.hashed, it also
+// works in Check, which must infer the answer from the history.
+func (r *rules) showsHashes() bool { return r.hashed() || r.inferred >= replayrules.HashedIDs }
+
+// settles reports whether the run waits for its open work when it ends. Runs with older rules do not.
+func (r *rules) settles() bool { return r.version() >= replayrules.Defaults07 }
+
+// ordersInputs reports whether new inputs wake the workflow's code in their order of arrival relative to timers.
+func (r *rules) ordersInputs() bool {
+	return r.assigned >= replayrules.TimersInOrder
 }

@@ -22,8 +22,8 @@ type sendRecord struct {
 
 func SendSignal(ctx Context, id, name string, in any) *Op {
 	return send(ctx, run.KindSignalSent, func(o *Op, c *run.Send, r *sendRecord) error {
-		input, err := ctx.s.m.encodeSent("input of signal "+name, in, lossless.OwnType)
-		o.m.identify(o, input, run.KindSignalSent, name, id)
+		input, err := ctx.s.m.values.encodeSent("input of signal "+name, in, lossless.OwnType)
+		o.m.calls.identify(o, input, run.KindSignalSent, name, id)
 		c.Run, c.Signal, r.ID, r.Name = id, &run.Signal{Name: name, Input: input}, id, name
 		return cmp.Or(err, run.CheckRunID(id), checkName("signal", name))
 	})
@@ -34,9 +34,9 @@ func SendStart(ctx Context, workflow string, in any, options *StartOptions) *Op 
 	m := ctx.s.m
 	return send(ctx, run.KindRunStarted, func(o *Op, c *run.Send, r *sendRecord) error {
 		chosenID := options.ID
-		options.ID = cmp.Or(options.ID, m.lastingIDOf(run.KindRunStarted, c.Seq))
+		options.ID = cmp.Or(options.ID, m.seeds.lastingIDOf(run.KindRunStarted, c.Seq))
 		start, err := NewStart(workflow, in, *options)
-		m.identify(o, start.Input, run.KindRunStarted, workflow, chosenID)
+		m.calls.identify(o, start.Input, run.KindRunStarted, workflow, chosenID)
 		c.Start, r.ID, r.Type = &start, start.ID, workflow
 		if err != nil {
 			return run.Refusal(err)
@@ -44,10 +44,10 @@ func SendStart(ctx Context, workflow string, in any, options *StartOptions) *Op 
 		if err := start.CheckPassSignal(); err != nil {
 			return run.Refusal(err)
 		}
-		start.SameWorkflow = start.Conflict == run.ConflictUse && m.rules() >= replayrules.Defaults07
-		m.mustArrive("input of workflow "+workflow, in, lossless.OwnType)
+		start.SameWorkflow = start.Conflict == run.ConflictUse && m.rules.version() >= replayrules.Defaults07
+		m.values.mustArrive("input of workflow "+workflow, in, lossless.OwnType)
 		if s := start.Signal; s != nil {
-			m.signalMustArrive(s)
+			m.values.signalMustArrive(s)
 			err = checkName("signal", s.Name)
 		}
 		err = cmp.Or(err, m.inheritMemo(&start))
@@ -59,17 +59,17 @@ func SendLater(ctx Context, at time.Time, stream, typ string, data any) *Op {
 	m := ctx.s.m
 	return send(ctx, run.KindEventDelayed, func(o *Op, c *run.Send, r *sendRecord) error {
 		var effects managers.Effects
-		effects.EmitAt(at, stream, typ, m.eventData(typ, data))
+		effects.EmitAt(at, stream, typ, m.values.eventData(typ, data))
 		c.Later, r.Type = &effects.Appends[0], typ
 		e := &c.Later.Event
 		// Leave the time out of the hash for the event's id, because code that runs again after a restore
 		// reads a later time.
 		if e.DataContentType == "application/json" {
-			m.identify(o, e.Data, run.KindEventDelayed, typ, stream)
+			m.calls.identify(o, e.Data, run.KindEventDelayed, typ, stream)
 		} else {
-			m.identify(o, nil, run.KindEventDelayed, typ, stream, string(e.Data))
+			m.calls.identify(o, nil, run.KindEventDelayed, typ, stream, string(e.Data))
 		}
-		e.ID, e.Source = m.effectIDs(o).Event("later"), run.SourceOf(m.def.Name)
+		e.ID, e.Source = m.calls.effectIDs(o).Event("later"), run.SourceOf(m.def.Name)
 		if m.run.Correlation != "" {
 			e.Extensions = map[string]event.Value{event.AttrCorrelation: event.String(m.run.Correlation)}
 		}
@@ -105,7 +105,7 @@ func send(ctx Context, kind string, describe func(*Op, *run.Send, *sendRecord) e
 		if err := describe(o, &c, &r); err != nil && !m.replay.recorded(kind, o.seq) {
 			o.resolve(nil, err)
 		} else {
-			m.emitOpen(o, kind, run.MustMarshal(r), c)
+			m.recorder.emitOpen(o, kind, run.MustMarshal(r), c)
 		}
 	}
 	return o
@@ -124,7 +124,7 @@ func AwaitSent(ctx Context, o *Op) (uint64, error) {
 }
 
 func (m *Machine) applySent(in input, a answered) {
-	switch o := m.find(in, a.Seq, opSend); {
+	switch o := m.recorder.find(in, a.Seq, opSend); {
 	case o == nil:
 	case a.Error != nil:
 		o.resolve(nil, a.Error)

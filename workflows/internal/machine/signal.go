@@ -11,6 +11,21 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
+// inbox has the signals that have arrived for a run's code.
+type inbox struct {
+	unread []run.SignalReceived
+	taken  takenSignals
+
+	// The parts of the machine that it uses.
+	arrivals *arrivals
+	call     *call
+	calls    *callLog
+	outcome  *outcome
+	replay   *replay
+	rules    *rules
+	settling *settling
+}
+
 // Channel receives the signals with one name.
 type Channel[T any] struct {
 	m    *Machine
@@ -24,12 +39,12 @@ func OpenChannel[T any](ctx Context, name string) Channel[T] {
 }
 
 func (c Channel[T]) index() int {
-	return slices.IndexFunc(c.m.signals(), func(s run.SignalReceived) bool { return s.Name == c.name })
+	return slices.IndexFunc(c.m.inbox.signals(), func(s run.SignalReceived) bool { return s.Name == c.name })
 }
 
 func (c Channel[T]) ready() bool {
 	i := c.index()
-	return 0 <= i && i < c.m.timely()
+	return 0 <= i && i < c.m.inbox.timely()
 }
 
 // maxAwaitedSignals limits the number of names in Advance.Signals.
@@ -51,8 +66,8 @@ func (m *Machine) awaitedSignals() []string {
 const maxUnreadNames = 100
 
 // unreadByName counts the signals that the workflow's code has not received.
-func (m *Machine) unreadByName() (counts []run.SignalCount) {
-	for _, s := range m.unread {
+func (box *inbox) unreadByName() (counts []run.SignalCount) {
+	for _, s := range box.unread {
 		if i := slices.IndexFunc(counts, func(c run.SignalCount) bool { return c.Name == s.Name }); i >= 0 {
 			counts[i].Count++
 		} else if len(counts) < maxUnreadNames {
@@ -106,7 +121,7 @@ func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, 
 		if !c.ready() { // the timer has fired, or is canceled with ctx
 			return value, false, timer.err
 		}
-		c.m.cancelTimer(timer)
+		cancelTimer(timer)
 	}
 	return c.take()
 }
@@ -114,9 +129,9 @@ func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, 
 // Len implements workflows.Channel.Len.
 func (c Channel[T]) Len() int {
 	co := c.m.enter()
-	signals := c.m.signals()
+	signals := c.m.inbox.signals()
 	if co.poll { // a condition of Await must not yet see signals that came after a timer
-		signals = signals[:c.m.timely()]
+		signals = signals[:c.m.inbox.timely()]
 	}
 	n := 0
 	for _, s := range signals {
@@ -132,17 +147,17 @@ func (c Channel[T]) take() (value T, ok bool, err error) {
 	if i < 0 {
 		return value, false, nil
 	}
-	signal := c.m.unread[i]
+	signal := c.m.inbox.unread[i]
 	if c.m.code == nil { // code in another language has no coroutines here
 		c.m.co.current.lastSignal = c.name
 	}
-	if late := i - c.m.timely(); late >= 0 {
+	if late := i - c.m.inbox.timely(); late >= 0 {
 		c.m.arrivals.late = slices.Delete(c.m.arrivals.late, late, late+1)
 	}
-	c.m.unread = slices.Delete(c.m.unread, i, i+1)
-	c.m.taken.take(c.name)
+	c.m.inbox.unread = slices.Delete(c.m.inbox.unread, i, i+1)
+	c.m.inbox.taken.take(c.name)
 	if err := Decode(signal.Input, &value); err != nil {
-		made := c.m.cannotDecode(foreign.OfSignal, "input of signal "+c.name, err)
+		made := c.m.values.cannotDecode(foreign.OfSignal, "input of signal "+c.name, err)
 		run.NotesOf(made).Signal = c.name
 		return value, true, made
 	}
@@ -162,16 +177,16 @@ type signalDetails struct {
 func (m *Machine) pauseBySignal(err error) {
 	e := (*run.Error)(nil)
 	if errors.As(err, &e) && run.NotesOf(e).Signal != "" && !m.replay.expects() {
-		m.fail(&Fault{reason: reasonSignal, details: signalDetails{e.Message, run.NotesOf(e).Signal}, err: e})
+		m.outcome.fail(&Fault{reason: reasonSignal, details: signalDetails{e.Message, run.NotesOf(e).Signal}, err: e})
 	}
 }
 
 // noteLateReceiver is called when a coroutine succeeds. If the coroutine has received a signal and lost a race, the
 // workflow's code may never see the signal.
-func (m *Machine) noteLateReceiver(o *Op) {
-	if name := m.co.current.lastSignal; name != "" && o.lostRace {
+func (u *unfinishedWork) noteLateReceiver(o *Op) {
+	if name := u.co.current.lastSignal; name != "" && o.lostRace {
 		o.unreadSignal = name
-		m.unfinished.lateReceivers = append(m.unfinished.lateReceivers, o)
+		u.lateReceivers = append(u.lateReceivers, o)
 	}
 }
 

@@ -40,7 +40,7 @@ func (c Channel[T]) ReceiveBatch(ctx Context, options BatchOptions) ([]T, error)
 // countTimely returns how many of the channel's signals can wake waiting code now. It leaves out signals
 // that must wait until the workflow's code has seen an earlier timer.
 func (c Channel[T]) countTimely() (n int) {
-	for _, s := range c.m.signals()[:c.m.timely()] {
+	for _, s := range c.m.inbox.signals()[:c.m.inbox.timely()] {
 		if s.Name == c.name {
 			n++
 		}
@@ -73,7 +73,7 @@ func (c Channel[T]) awaitBatch(s *scope, options BatchOptions) error {
 func (c Channel[T]) takeBatch(n int) ([]T, error) {
 	batch := make([]T, 0, n)
 	for len(batch) < n {
-		if len(batch) > 0 && Decode(c.m.unread[c.index()].Input, new(T)) != nil {
+		if len(batch) > 0 && Decode(c.m.inbox.unread[c.index()].Input, new(T)) != nil {
 			break
 		}
 		value, _, err := c.take()
@@ -104,7 +104,7 @@ func (t batchTimer) stop() error {
 		return t.o.err
 	}
 	if t.o != nil {
-		t.o.m.cancelTimer(t.o)
+		cancelTimer(t.o)
 	}
 	return nil
 }

@@ -11,6 +11,27 @@ import (
 	"github.com/edri-io/edri/internal/format/run"
 )
 
+// stepStates takes a run's steps through their states; see Op. The files step* have its methods.
+type stepStates struct {
+	underway  int // number of steps that are running or ready to run
+	stepLimit stepLimit
+	todo      []*Op         // steps that a worker has to begin, or to cancel
+	blocks    []stepBlocked // blocked steps that no commit has reported yet
+	resolved  bool          // a person gave a step its result
+
+	// The parts of the machine that it uses.
+	call     *call
+	calls    *callLog
+	clock    *clock
+	ops      *opTable
+	outcome  *outcome
+	oversize *oversize
+	recorder *recorder
+	replay   *replay
+	rules    *rules
+	run      *run.Run
+}
+
 // StepOptions are a step's policies. A timeout of 0 means no limit.
 type StepOptions struct {
 	Retry Retry // the retry policy: the number of attempts and the backoff
@@ -57,23 +78,23 @@ type stepCall struct {
 func (s *Step) Once() bool { return s.Options.Retry.Attempts == 1 }
 
 // begin starts an attempt of a step, or first makes the step wait in its queue if it has a queue. The step
-// must not be counted in m.underway.
-func (m *Machine) begin(o *Op) {
+// must not be counted in s.underway.
+func (s *stepStates) begin(o *Op) {
 	switch {
-	case m.hold(o):
-	case m.needsPermit(o):
-		m.askPermit(o)
+	case s.calls.hold(o):
+	case s.needsPermit(o):
+		s.askPermit(o)
 	default:
-		m.proceed(o)
+		s.proceed(o)
 	}
 }
 
 // proceed starts an attempt of a step without waiting in the step's queue.
-func (m *Machine) proceed(o *Op) {
+func (s *stepStates) proceed(o *Op) {
 	o.lost = false
-	m.followUnrecordedStart(o)
+	s.followUnrecordedStart(o)
 	if o.step.Once() {
-		m.emitStarted(o)
+		s.emitStarted(o)
 	}
 	o.ask()
 }
@@ -81,22 +102,22 @@ func (m *Machine) proceed(o *Op) {
 // startTotalTimeout starts the step's ScheduleToClose timeout, which covers all attempts.
 func (o *Op) startTotalTimeout() {
 	if o.step.Options.ScheduleToClose > 0 {
-		o.asked = o.m.time()
+		o.asked = o.m.clock.time()
 	}
 }
 
 // emitStarted records the start of an at-most-once step.
-func (m *Machine) emitStarted(o *Op) {
-	m.emitOpen(o, run.KindStepStarted, o.stepData(&run.StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
-	o.lost = m.begunBefore(o) || o.opened.at != 0
+func (s *stepStates) emitStarted(o *Op) {
+	s.recorder.emitOpen(o, run.KindStepStarted, o.stepData(&run.StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: s.clock.now}), nil)
+	o.lost = s.calls.begunBefore(o) || o.opened.at != 0
 }
 
-func (m *Machine) applyStep(in input, r run.StepRecord) {
-	o := m.find(in, r.Seq, opStep)
-	if m.halt != nil {
+func (s *stepStates) applyStep(in input, r run.StepRecord) {
+	o := s.recorder.find(in, r.Seq, opStep)
+	if s.outcome.halt != nil {
 		return
 	}
-	if o == nil || o.name != r.Name && !m.isSameWork(o, in.at) {
+	if o == nil || o.name != r.Name && !s.calls.isSameWork(o, in.at) {
 		asked, id := "", []byte(nil)
 		if o != nil {
 			asked, id = o.asking(), o.identity()
@@ -104,21 +125,21 @@ func (m *Machine) applyStep(in input, r run.StepRecord) {
 		if in.data == nil {
 			in.data = run.AppendStep(nil, &r)
 		}
-		m.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, asked, id)
+		s.outcome.diverge(recorded{kind: in.kind, data: in.data, revision: in.at}, asked, id)
 		return
 	}
 	if o.state == opQueued {
-		m.beginFirst(o) // a worker with a different maxSteps started the step earlier
+		s.beginFirst(o) // a worker with a different maxSteps started the step earlier
 	}
 	o.applySuspicion(in.kind, &r)
 	o.attempt = r.Attempt
 	o.inDoubt = o.inDoubt || hidesOutcome(r.Error)
 	o.replayed = in.at != 0
-	m.replay.matched = max(m.replay.matched, o.seq)
+	s.replay.matched = max(s.replay.matched, o.seq)
 	if r.Input != nil {
 		o.inputRecorded = bytes.Equal(r.Input, o.step.Input)
 	}
-	if r.Heartbeat != nil && (in.at == 0 || in.at >= m.inputs.protection.renewed[o.seq]) {
+	if r.Heartbeat != nil && (in.at == 0 || in.at >= s.calls.inputs.protection.renewed[o.seq]) {
 		o.heartbeat = r.Heartbeat
 	}
 	o.claims = o.claims && in.kind == run.KindStepHeartbeat
@@ -128,51 +149,51 @@ func (m *Machine) applyStep(in input, r run.StepRecord) {
 		o.resolve(r.Result, nil)
 	case r.RetryIn != "":
 		o.leaveAsked(opBackoff)
-	case r.Blocks, m.replay.undone[in.at] != 0:
+	case r.Blocks, s.replay.undone[in.at] != 0:
 		o.block(r.Error)
 	case r.Error == nil:
 		o.resolve(nil, &run.Error{Type: run.Anonymous})
 	default:
-		m.noteOversize(o, r.Error)
+		s.oversize.noteOversize(o, r.Error)
 		o.resolve(nil, r.Error)
 	}
 }
 
 // applyWorkerLost handles the news that the run's worker is gone. It ends the attempt of each step that was
 // under way. See also task_crash_suspects.go.
-func (m *Machine) applyWorkerLost(in input) {
-	for _, o := range m.openSteps() {
+func (s *stepStates) applyWorkerLost(in input) {
+	for _, o := range s.ops.openSteps() {
 		if o.state != opAsked {
 			continue
 		}
-		m.followLostAttempt(o)
+		s.followLostAttempt(o)
 		retry := &o.step.Options.Retry
 		lost := workerLost(o.name)
-		undone := m.replay.undone[in.at] != 0
-		m.dropPermit(o)
-		unbegun := o.step.Once() && m.call.begins
+		undone := s.replay.undone[in.at] != 0
+		s.dropPermit(o)
+		unbegun := o.step.Once() && s.call.begins
 		o.inDoubt = o.inDoubt || !unbegun
 		switch {
 		case unbegun:
 			// The lost worker cannot have run this step. The workflow's code asks for it only now, and its
 			// start must be committed first.
 		case undone && retry.Attempts > 0 && o.attempt >= retry.Attempts:
-			o.restartsBy = m.replay.undone[in.at]
+			o.restartsBy = s.replay.undone[in.at]
 			o.block(lost)
 		case o.step.Once():
 			o.resolve(nil, outcomeUnknown(o.name))
 		case retry.Attempts == 0 || o.attempt < retry.Attempts:
 			o.attempt++
 			o.suspicion.lose()
-			if !o.canceled && m.needsPermit(o) {
-				m.underway--
-				m.askPermit(o)
+			if !o.canceled && s.needsPermit(o) {
+				s.underway--
+				s.askPermit(o)
 			} else {
-				m.todo = append(m.todo, o)
+				s.todo = append(s.todo, o)
 			}
 		case retry.Exhausted == Pause && !o.canceled:
 			o.block(lost)
-			m.blocks = append(m.blocks, stepBlocked{o.seq, o.name, lost})
+			s.blocks = append(s.blocks, stepBlocked{o.seq, o.name, lost})
 		default:
 			o.resolve(nil, lost)
 		}
@@ -187,13 +208,13 @@ func outcomeUnknown(step string) *run.Error {
 }
 
 // applyRetry restarts the blocked steps from their first attempt.
-func (m *Machine) applyRetry() {
-	for _, o := range m.openSteps() {
+func (s *stepStates) applyRetry() {
+	for _, o := range s.ops.openSteps() {
 		if o.state == opBlocked && !o.awaitsRetry() && !o.restartsLater() {
 			o.attempt = 1
 			o.suspicion = suspicion{losses: o.suspicion.losses}
 			o.startTotalTimeout()
-			m.begin(o)
+			s.begin(o)
 		}
 	}
 }
@@ -224,13 +245,13 @@ func StartStep(ctx Context, spec *Step, in any, reader lossless.Reader) *Op {
 	}
 	if err != nil {
 		if o.state != opQueued {
-			o.state = opBlocked // so that o.resolve does not decrement m.underway
+			o.state = opBlocked // so that o.resolve does not decrement m.steps.underway
 		}
 		o.resolve(nil, err)
 		return o
 	}
 	o.step = call
-	m.queueOrBegin(o)
+	m.steps.queueOrBegin(o)
 	return o
 }
 

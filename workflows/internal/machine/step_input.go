@@ -59,43 +59,43 @@ func (m *Machine) newStepCall(o *Op, spec *Step, in any, reader lossless.Reader)
 		remote, err := m.code.remoteInput(what, digest)
 		return &stepCall{Step: spec, remote: remote}, err
 	}
-	input, err := m.encodeInput(o, what, in, reader)
+	input, err := m.values.encodeInput(o, what, in, reader)
 	return &stepCall{Step: spec, Input: input}, err
 }
 
-func (m *Machine) encodeInput(o *Op, what string, in any, reader lossless.Reader) (json.RawMessage, error) {
-	if m.code != nil {
-		return m.encodeSent(what, in, reader)
+func (vc *valueChecks) encodeInput(o *Op, what string, in any, reader lossless.Reader) (json.RawMessage, error) {
+	if vc.def.Worker != nil {
+		return vc.encodeSent(what, in, reader)
 	}
-	m.co.leaveIfAbandoned()
+	vc.co.leaveIfAbandoned()
 	input, err := run.EncodeWithin(what, in, math.MaxInt)
-	m.co.leaveIfAbandoned()
-	m.takeInputsMark()
+	vc.co.leaveIfAbandoned()
+	vc.recorder.takeInputsMark()
 	switch {
 	case err != nil:
 		return nil, err
-	case len(input) > run.MaxPayload && !m.hasBegunBefore(o) && !m.adopts(replayrules.InputsMark):
+	case len(input) > run.MaxPayload && !vc.calls.hasBegunBefore(o) && !vc.recorder.adopts(replayrules.InputsMark):
 		return nil, run.TooLarge(what, len(input), run.MaxPayload)
 	case len(input) > maxStepInput:
 		return nil, run.TooLarge(what, len(input), maxStepInput)
 	}
-	m.mustArrive(what, in, reader)
+	vc.mustArrive(what, in, reader)
 	return input, nil
 }
 
 // takeInputsMark consumes the history's next record, if that record is the marker that allows large step inputs. It
 // does so even if new code has made the input small, so that the replay still matches the history.
-func (m *Machine) takeInputsMark() {
-	next := m.replay.expected
+func (rec *recorder) takeInputsMark() {
+	next := rec.replay.expected
 	if len(next) > 0 && next[0].kind == run.KindVersionMarked && identityOf(next[0].data).Change == replayrules.InputsMark {
-		m.adopts(replayrules.InputsMark)
+		rec.adopts(replayrules.InputsMark)
 	}
 }
 
 // hasBegunBefore reports whether the history already records the step. Such a step needs no record that
 // allows large inputs (replayrules.InputsMark), even if new code has made its input larger.
-func (m *Machine) hasBegunBefore(o *Op) bool {
-	id := m.ids.bySeq[o.seq]
+func (l *callLog) hasBegunBefore(o *Op) bool {
+	id := l.ids.bySeq[o.seq]
 	return id.at != 0 && id.name == ids.NameSum(o.name)
 }
 
@@ -114,12 +114,12 @@ func (c *foreignCode) remoteInput(what string, d *foreign.Digest) (*remoteInput,
 
 // identifyStep gives a step the hash for its effect id. The hash is the same whether the worker has the
 // step's input or only the input's digest.
-func (m *Machine) identifyStep(o *Op) {
+func (l *callLog) identifyStep(o *Op) {
 	if remote := o.step.remote; remote != nil {
-		m.identifyByDigest(o, remote.hash, remote.Sum)
+		l.identifyByDigest(o, remote.hash, remote.Sum)
 		return
 	}
-	m.identify(o, o.step.Input)
+	l.identify(o, o.step.Input)
 }
 
 // freeInput drops a step's large input when the step ends. Otherwise a replay would keep the inputs of all steps

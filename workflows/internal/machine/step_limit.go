@@ -19,52 +19,54 @@ type stepLimit struct {
 }
 
 // openNow returns the number of operations that count toward maxOpen.
-func (m *Machine) openNow() int { return len(m.ops) - m.stepLimit.waiting }
+func (s *stepStates) openNow() int { return len(s.ops.open) - s.stepLimit.waiting }
 
 // mustWait reports whether a new step must wait for other steps to finish. It never waits if no step is in
 // progress, because the other open operations may never end.
-func (m *Machine) mustWait() bool {
-	return !m.hasRoomForStep() && m.stepLimit.begun > 0 && m.version(changeSteps, 0, 1) == 1
+func (s *stepStates) mustWait() bool {
+	return !s.hasRoomForStep() && s.stepLimit.begun > 0 && s.recorder.version(changeSteps, 0, 1) == 1
 }
 
-func (m *Machine) hasRoomForStep() bool { return m.stepLimit.begun < maxSteps && m.openNow() < maxOpen }
+func (s *stepStates) hasRoomForStep() bool {
+	return s.stepLimit.begun < maxSteps && s.openNow() < maxOpen
+}
 
 // queueOrBegin starts a new step, or queues it if it must wait.
-func (m *Machine) queueOrBegin(o *Op) {
+func (s *stepStates) queueOrBegin(o *Op) {
 	if o.state == opQueued {
-		m.stepLimit.queue = append(m.stepLimit.queue, o)
+		s.stepLimit.queue = append(s.stepLimit.queue, o)
 		return
 	}
-	m.beginFirst(o)
+	s.beginFirst(o)
 }
 
 // beginFirst starts the first attempt of a step.
-func (m *Machine) beginFirst(o *Op) {
+func (s *stepStates) beginFirst(o *Op) {
 	if o.state == opQueued {
-		m.stepLimit.waiting--
+		s.stepLimit.waiting--
 	}
-	m.stepLimit.begun++
-	m.identifyStep(o)
+	s.stepLimit.begun++
+	s.calls.identifyStep(o)
 	o.begun = true
 	o.attempt = 1
 	o.startTotalTimeout()
-	m.begin(o)
+	s.begin(o)
 }
 
 // startQueuedSteps is called when an operation is done. It starts as many queued steps as the limits now allow.
-func (m *Machine) startQueuedSteps(o *Op) {
+func (s *stepStates) startQueuedSteps(o *Op) {
 	if o.state == opQueued {
-		m.stepLimit.waiting--
+		s.stepLimit.waiting--
 	}
 	if o.begun {
-		m.stepLimit.begun--
+		s.stepLimit.begun--
 	}
-	for q := &m.stepLimit.queue; len(*q) > 0 && m.hasRoomForStep(); {
+	for q := &s.stepLimit.queue; len(*q) > 0 && s.hasRoomForStep(); {
 		next := (*q)[0]
 		*q = (*q)[1:]
 		// Skip steps that no longer wait, or that are about to be canceled.
 		if next.state == opQueued && !next.done && next.scope.err == nil {
-			m.beginFirst(next)
+			s.beginFirst(next)
 		}
 	}
 }

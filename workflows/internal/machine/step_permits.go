@@ -37,22 +37,22 @@ type permitRecord struct {
 	Pauses bool `json:"pauses,omitempty"`
 }
 
-func (m *Machine) needsPermit(o *Op) bool {
-	if m.replay.expects() {
-		return m.replay.recorded(run.KindPermitAsked, o.seq)
+func (s *stepStates) needsPermit(o *Op) bool {
+	if s.replay.expects() {
+		return s.replay.recorded(run.KindPermitAsked, o.seq)
 	}
 	return o.step.Options.Queue != nil
 }
 
-// askPermit makes a step wait for a permit to run from its queue. The step must not be counted in m.underway.
-func (m *Machine) askPermit(o *Op) {
+// askPermit makes a step wait for a permit to run from its queue. The step must not be counted in s.underway.
+func (s *stepStates) askPermit(o *Op) {
 	options := &o.step.Options
 	queue := cmp.Or(options.Queue, new(run.Queue)) // Queue is nil only in a replay, which sends no command
 	o.state, o.claims = opPermit, true
 	left := o.timeLeft()
 	pauses := left > 0 && options.Retry.Exhausted == Pause && !slices.Contains(options.Retry.NonRetryable, run.ErrorTimeout)
 	data := run.MustMarshal(permitRecord{o.seq, o.name, o.attempt, queue.Name(), options.Key, left.Milliseconds(), pauses})
-	m.emitOpen(o, run.KindPermitAsked, data, run.AskPermit{Seq: o.seq, Queue: queue, Key: options.Key, Priority: options.Priority})
+	s.recorder.emitOpen(o, run.KindPermitAsked, data, run.AskPermit{Seq: o.seq, Queue: queue, Key: options.Key, Priority: options.Priority})
 }
 
 // timeLeft returns how long a step may wait in its queue. 0 means no limit.
@@ -61,11 +61,11 @@ func (o *Op) timeLeft() time.Duration {
 	if limit <= 0 || o.m.run.Rules < replayrules.Timeouts {
 		return 0
 	}
-	return max(time.Millisecond, o.asked.Add(limit).Sub(o.m.stamp()))
+	return max(time.Millisecond, o.asked.Add(limit).Sub(o.m.clock.stamp()))
 }
 
 // timeOutInQueue fails or blocks a step whose ScheduleToClose timeout has expired while it waited in its queue.
-func (m *Machine) timeOutInQueue(o *Op, blocks bool) {
+func (s *stepStates) timeOutInQueue(o *Op, blocks bool) {
 	err := NewTimeout(TimeoutScheduleToClose, nil)
 	o.claims = false
 	if !blocks {
@@ -73,7 +73,7 @@ func (m *Machine) timeOutInQueue(o *Op, blocks bool) {
 		return
 	}
 	o.block(err)
-	m.blocks = append(m.blocks, stepBlocked{o.seq, o.name, err})
+	s.blocks = append(s.blocks, stepBlocked{o.seq, o.name, err})
 }
 
 // checkQueue returns an error if the cluster would refuse the step's queue, key or priority.
@@ -96,31 +96,31 @@ func (o *StepOptions) checkQueue() error {
 
 // dropPermit takes a step out of its queue, whether the step holds a permit to run or still waits.
 // Recording the result of an attempt does the same without dropPermit.
-func (m *Machine) dropPermit(o *Op) {
+func (s *stepStates) dropPermit(o *Op) {
 	if o.claims {
 		o.claims = false
-		m.emitSeq(run.KindPermitDropped, o.seq, run.DropPermit{Seq: o.seq})
+		s.recorder.emitSeq(run.KindPermitDropped, o.seq, run.DropPermit{Seq: o.seq})
 	}
 }
 
-func (m *Machine) applyPermit(in input, a answered) {
-	switch o := m.find(in, a.Seq, opStep); {
+func (s *stepStates) applyPermit(in input, a answered) {
+	switch o := s.recorder.find(in, a.Seq, opStep); {
 	case o == nil || o.state != opPermit:
-	case in.at != 0 && in.at < m.replay.reset:
+	case in.at != 0 && in.at < s.replay.reset:
 		// Ignore the queue's answer, because it was meant for the old run, from before the reset.
 	case a.Error != nil && a.Error.Type == run.ErrorTimeout:
-		m.timeOutInQueue(o, a.Blocks)
+		s.timeOutInQueue(o, a.Blocks)
 	case a.Error != nil:
 		o.claims, a.Error.Final = false, true
 		o.resolve(nil, a.Error)
 	default:
-		m.proceed(o)
+		s.proceed(o)
 	}
 }
 
 // isStale reports whether a queue's new permit to run a step has expired before the worker could use it.
-func (m *Machine) isStale(in input) bool {
+func (k *clock) isStale(in input) bool {
 	var a answered
 	_ = json.Unmarshal(in.data, &a) // machine.apply reports invalid data later
-	return a.ValidMs != 0 && m.call.at.Sub(in.time) > time.Duration(a.ValidMs)*time.Millisecond
+	return a.ValidMs != 0 && k.call.at.Sub(in.time) > time.Duration(a.ValidMs)*time.Millisecond
 }

@@ -32,24 +32,24 @@ type openStep struct {
 }
 
 // applyResolved ends a step with the result or the error that an operator has set, unless the step has already ended.
-func (m *Machine) applyResolved(in input, r run.StepResolved) {
-	m.resolved = true
-	o, undone := m.resolvedStep(r), m.replay.undone[in.at] != 0
-	if o == nil || undone && m.replay.reset > in.at {
+func (s *stepStates) applyResolved(in input, r run.StepResolved) {
+	s.resolved = true
+	o, undone := s.resolvedStep(r), s.replay.undone[in.at] != 0
+	if o == nil || undone && s.replay.reset > in.at {
 		return // the step has ended, or a reset among the same inputs has restarted it
 	}
 	if o.state == opBackoff {
-		m.emitSeq(run.KindTimerCanceled, o.seq, run.CancelTimer{Seq: o.seq})
+		s.recorder.emitSeq(run.KindTimerCanceled, o.seq, run.CancelTimer{Seq: o.seq})
 	}
-	m.dropPermit(o)
+	s.dropPermit(o)
 	if undone {
 		// This error failed the run, and a retry has discarded it. Block the step until the retry gives it new
 		// attempts.
 		if o.state == opAsked {
-			m.underway--
+			s.underway--
 		}
 		o.state, o.blockedBy = opBlocked, r.Error
-		o.restartsBy = m.replay.undone[in.at]
+		o.restartsBy = s.replay.undone[in.at]
 		return
 	}
 	if r.Error != nil {
@@ -58,18 +58,18 @@ func (m *Machine) applyResolved(in input, r run.StepResolved) {
 		o.resolve(r.Result, nil)
 	}
 	if in.at == 0 {
-		m.blockAgain()
+		s.blockAgain()
 	}
 }
 
-func (m *Machine) resolvedStep(r run.StepResolved) *Op {
+func (s *stepStates) resolvedStep(r run.StepResolved) *Op {
 	if r.Seq != 0 {
-		if o := m.ops[r.Seq]; o != nil && o.kind == opStep && o.name == r.Name {
+		if o := s.ops.open[r.Seq]; o != nil && o.kind == opStep && o.name == r.Name {
 			return o
 		}
 		return nil
 	}
-	for _, o := range m.openSteps() {
+	for _, o := range s.ops.openSteps() {
 		if o.name == r.Name {
 			return o
 		}
@@ -79,19 +79,19 @@ func (m *Machine) resolvedStep(r run.StepResolved) *Op {
 
 // blockAgain reports the steps that are still blocked. When an operator sets the result of one step, the
 // run resumes, so the other steps must block it again.
-func (m *Machine) blockAgain() {
-	for _, o := range m.openSteps() {
+func (s *stepStates) blockAgain() {
+	for _, o := range s.ops.openSteps() {
 		if o.state == opBlocked {
-			m.blocks = append(m.blocks, stepBlocked{o.seq, o.name, o.blockedBy})
+			s.blocks = append(s.blocks, stepBlocked{o.seq, o.name, o.blockedBy})
 		}
 	}
 }
 
-// stillBlocks removes duplicates, and steps that are no longer blocked, from m.blocks.
-func (m *Machine) stillBlocks() {
+// stillBlocks removes duplicates, and steps that are no longer blocked, from s.blocks.
+func (s *stepStates) stillBlocks() {
 	seen := map[uint64]bool{}
-	m.blocks = slices.DeleteFunc(m.blocks, func(b stepBlocked) bool {
-		o := m.ops[b.Seq]
+	s.blocks = slices.DeleteFunc(s.blocks, func(b stepBlocked) bool {
+		o := s.ops.open[b.Seq]
 		over := o == nil || o.state != opBlocked || seen[b.Seq]
 		seen[b.Seq] = true
 		return over
@@ -100,21 +100,21 @@ func (m *Machine) stillBlocks() {
 
 // Respond answers a query with the code's handler, or answers the built-in QueryOpenSteps.
 func (m *Machine) Respond(name string, input json.RawMessage) (json.RawMessage, *run.Error) {
-	if name != run.QueryOpenSteps || m.queries[name] != nil {
-		return m.query(name, input)
+	if name != run.QueryOpenSteps || m.handlers.queries[name] != nil {
+		return m.handlers.query(name, input)
 	}
 	var q openStepsQuery
 	if err := Decode(input, &q); err != nil {
 		return nil, Undecodable("input of query "+name, err)
 	}
 	answer := openSteps{Steps: []openStep{}}
-	for _, o := range m.openSteps() {
+	for _, o := range m.ops.openSteps() {
 		answer.Steps = append(answer.Steps, openStep{o.seq, o.name, o.attempt})
 		if o.name != q.Name || q.Result == nil {
 			continue
 		}
 		// Decode in read-only mode, because the user's type may have its own UnmarshalJSON.
-		if err := m.look(func() error { return o.step.Check(q.Result) }); err != nil {
+		if err := m.handlers.look(func() error { return o.step.Check(q.Result) }); err != nil {
 			answer.Refusal = err.Message
 		}
 	}

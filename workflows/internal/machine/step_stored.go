@@ -29,28 +29,28 @@ func (o *Op) dropInheritedAttempts() {
 
 // followUnrecordedStart lets a step that has inherited its single attempt run at least once, if the history shows that
 // it began without a record of its start, or if that record must not be written yet.
-func (m *Machine) followUnrecordedStart(o *Op) {
-	if !o.step.Once() || !o.step.inheritsAttempts() || m.replay.recorded(run.KindStepStarted, o.seq) {
+func (s *stepStates) followUnrecordedStart(o *Op) {
+	if !o.step.Once() || !o.step.inheritsAttempts() || s.replay.recorded(run.KindStepStarted, o.seq) {
 		return
 	}
 	// A recorded hash proves nothing, because a stopping worker records it before the start; see live.recordable.
-	rested := m.call.replays != 0 && m.replay.rests && m.rules() >= replayrules.Defaults07
-	if m.replay.expects() || rested || m.mayRollBack() {
+	rested := s.call.replays != 0 && s.replay.rests && s.rules.version() >= replayrules.Defaults07
+	if s.replay.expects() || rested || s.mayRollBack() {
 		o.dropInheritedAttempts()
 	}
 }
 
 // followLostAttempt is called when a step has lost its worker. If that uses up the attempts, an inherited policy
 // applies only if the run has not passed this point without it.
-func (m *Machine) followLostAttempt(o *Op) {
+func (s *stepStates) followLostAttempt(o *Op) {
 	limit := o.step.Options.Retry.Attempts
 	if limit <= 1 || o.attempt < limit || !o.step.inheritsAttempts() {
 		return
 	}
-	if m.mayRollBack() && !m.replay.expects() || !m.adopts(changeAttempts) {
+	if s.mayRollBack() && !s.replay.expects() || !s.recorder.adopts(changeAttempts) {
 		o.dropInheritedAttempts()
 	}
 }
 
 // mayRollBack reports whether a worker of 0.7.0 may yet have to replay the run's new records.
-func (m *Machine) mayRollBack() bool { return m.run.Feature < feature.InheritedAttempts }
+func (s *stepStates) mayRollBack() bool { return s.run.Feature < feature.InheritedAttempts }

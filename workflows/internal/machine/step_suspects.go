@@ -126,7 +126,7 @@ func workerLost(step string) *run.Error {
 // triesSuspects reports whether the worker looks for the step that has caused a crash. If not, each lost worker
 // costs every running step an attempt.
 func (d *Driver) triesSuspects() bool {
-	return d.run.Rules >= replayrules.AllInputs && d.m.events < maxAskedEvents
+	return d.run.Rules >= replayrules.AllInputs && d.m.recorder.events < maxAskedEvents
 }
 
 // nextIsLoss reports whether the next input says that the run's previous worker is gone.
@@ -143,7 +143,7 @@ func (d *Driver) nextIsLoss() bool {
 // lossIsStale reports whether this worker has recorded the start of an at-most-once step itself. No lost worker can
 // have run that step, so the history must not show a loss after the start.
 func (d *Driver) lossIsStale() bool {
-	return slices.ContainsFunc(d.m.openSteps(), func(o *Op) bool {
+	return slices.ContainsFunc(d.m.ops.openSteps(), func(o *Op) bool {
 		return o.state == opAsked && o.step.Once() && !o.lost && !d.attempts.Has(o.seq)
 	})
 }
@@ -157,7 +157,7 @@ func (d *Driver) nextJudgement() *Result {
 	if !d.nextIsLoss() || !d.triesSuspects() || d.lossIsStale() {
 		return nil
 	}
-	for _, o := range d.m.openSteps() {
+	for _, o := range d.m.ops.openSteps() {
 		switch state := o.suspicion.state; {
 		case o.state != opAsked, o.canceled, o.step.Once(), state == suspectSpared:
 		case state == SuspectAlone, state == SuspectOnly:

@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"math/rand/v2"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -11,7 +10,7 @@ import (
 // Now implements workflows.Now.
 func Now(ctx Context) time.Time {
 	ctx.s.m.enter()
-	return ctx.s.m.time()
+	return ctx.s.m.clock.time()
 }
 
 func (m *Machine) setTimer(s *scope, d time.Duration) *Op {
@@ -24,21 +23,15 @@ func (m *Machine) setTimer(s *scope, d time.Duration) *Op {
 		return o
 	}
 	d = min(max(0, d), run.MaxTimer)
-	m.emitOpen(o, run.KindTimerSet, run.AppendTimer(nil, o.seq, d), run.SetTimer{Seq: o.seq, After: d})
+	m.recorder.emitOpen(o, run.KindTimerSet, run.AppendTimer(nil, o.seq, d), run.SetTimer{Seq: o.seq, After: d})
 	return o
 }
 
 // cancelTimer ends a timer that is still open.
-func (m *Machine) cancelTimer(o *Op) {
+func cancelTimer(o *Op) {
 	if !o.done {
 		o.cancel(run.Cancellation("by the workflow's code"))
 	}
-}
-
-// Random implements workflows.Random.
-func Random(ctx Context) *rand.Rand {
-	ctx.s.m.enterChanging() // drawing a number changes the run's state
-	return ctx.s.m.seed()
 }
 
 // RunInfo describes the current run.
@@ -65,7 +58,7 @@ func Info(ctx Context) RunInfo {
 	m.enter()
 	return RunInfo{
 		ID: m.run.ID, Type: m.begun.Type, Version: m.run.Version, Parent: m.begun.Parent, Memo: m.begun.Memo,
-		ScheduledFor: m.begun.ScheduledFor, Position: m.position, Events: m.events,
+		ScheduledFor: m.begun.ScheduledFor, Position: m.position, Events: m.recorder.events,
 	}
 }
 

@@ -31,8 +31,8 @@ func hidesOutcome(err *run.Error) bool {
 
 // inheritSteps marks the steps that are due after a replay. A worker that shuts down records nothing about the attempts
 // that it interrupts, so each of these steps may have begun.
-func (m *Machine) inheritSteps() {
-	for _, o := range m.ops {
+func (s *stepStates) inheritSteps() {
+	for _, o := range s.ops.open {
 		o.inherited = o.kind == opStep && o.state == opAsked
 	}
 }
@@ -46,37 +46,37 @@ func (o *Op) attemptError(err *run.Error) *run.Error {
 }
 
 // reportsInterruptions reports whether the workflow has not declared interrupted calls to be harmless.
-func (m *Machine) reportsInterruptions() bool {
-	return !slices.Contains(m.def.Options.ExpectedErrors, run.ErrorCanceled)
+func (u *unfinishedWork) reportsInterruptions() bool {
+	return !slices.Contains(u.def.Options.ExpectedErrors, run.ErrorCanceled)
 }
 
 // countOpenCall counts a step or request that opens or ends, so that a termination lists the open calls.
-func (m *Machine) countOpenCall(o *Op, change int) {
-	if (o.kind == opStep || o.kind == opRequest) && m.settles() && m.reportsInterruptions() {
-		m.unfinished.add(unfinished.CallOpen, o.name, change)
+func (u *unfinishedWork) countOpenCall(o *Op, change int) {
+	if (o.kind == opStep || o.kind == opRequest) && u.rules.settles() && u.reportsInterruptions() {
+		u.add(unfinished.CallOpen, o.name, change)
 	}
 }
 
 // noteRefusedCall is called when an operation fails at once, because its Context is canceled. If the code never reads
 // that error and succeeds, the run lists the call.
-func (m *Machine) noteRefusedCall(o *Op) {
-	if m.cancelled && m.settles() && (o.kind == opStep || o.kind == opRequest || o.kind == opChild) {
-		m.noteFailure(o, unfinished.StepFailureUnread, o.err)
+func (u *unfinishedWork) noteRefusedCall(o *Op) {
+	if u.settling.cancelled && u.rules.settles() && (o.kind == opStep || o.kind == opRequest || o.kind == opChild) {
+		u.noteFailure(o, unfinished.StepFailureUnread, o.err)
 	}
 }
 
 // noteInterruption is called when an operation ends with an error. If the workflow's own code has canceled the
 // operation, the interruption counts unless the run succeeds.
-func (m *Machine) noteInterruption(o *Op) {
+func (u *unfinishedWork) noteInterruption(o *Op) {
 	switch {
-	case !o.canceled || !o.inDoubt || !m.reportsInterruptions():
-	case m.cancelled:
-		m.unfinished.add(unfinished.CallInterrupted, o.name, 1)
+	case !o.canceled || !o.inDoubt || !u.reportsInterruptions():
+	case u.settling.cancelled:
+		u.add(unfinished.CallInterrupted, o.name, 1)
 	default:
-		if m.unfinished.interrupted == nil {
-			m.unfinished.interrupted = map[string]int{}
+		if u.interrupted == nil {
+			u.interrupted = map[string]int{}
 		}
-		m.unfinished.interrupted[o.name]++
+		u.interrupted[o.name]++
 	}
 }
 

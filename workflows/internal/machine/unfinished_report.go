@@ -22,13 +22,18 @@ type unfinishedWork struct {
 	counts   map[workName]int        // counts compensations and unread failures
 	names    []string                // the compensation names and error types that an SDK has reported
 	failures map[uint64]*callFailure // failed operations of code in another language, by sequence number
-	recorded []callID                // the steps and other calls that the replayed history records after its last reset
-	made     []uint64                // the numbers of the calls that the code has made
 	steps    failedSteps
 
 	lateReceivers []*Op // coroutines that received a signal and returned after they had lost a race
 	// interrupted counts, by name, the calls that the code has canceled, and that may have taken effect.
 	interrupted map[string]int
+
+	// The parts of the machine that it uses.
+	co       *coroutines
+	def      *Definition
+	ops      *opTable
+	rules    *rules
+	settling *settling
 }
 
 type workName struct{ kind, name string }
@@ -55,7 +60,7 @@ func (u *unfinishedWork) add(kind, name string, n int) {
 }
 
 // noteChildFailure counts the failure of a child run as unfinished work, until the parent's code reads the error.
-func (m *Machine) noteChildFailure(o *Op, status run.Status, err *run.Error) {
+func (u *unfinishedWork) noteChildFailure(o *Op, status run.Status, err *run.Error) {
 	if status != run.Failed && status != run.TimedOut {
 		return
 	}
@@ -63,23 +68,23 @@ func (m *Machine) noteChildFailure(o *Op, status run.Status, err *run.Error) {
 	if o.onClose() == run.CloseAbandon && !refused {
 		return // the cluster lists the child itself as an unresolved failure
 	}
-	m.noteFailure(o, unfinished.ChildFailureUnread, err)
+	u.noteFailure(o, unfinished.ChildFailureUnread, err)
 }
 
 // noteStepFailure counts the failure of a step as unfinished work, until the workflow's code reads the error.
-func (m *Machine) noteStepFailure(o *Op, err error) {
+func (u *unfinishedWork) noteStepFailure(o *Op, err error) {
 	kind := unfinished.StepFailureUnread
 	if o.compensates() {
 		kind = unfinished.CompensationFailed
 	}
-	m.noteFailure(o, kind, err)
+	u.noteFailure(o, kind, err)
 }
 
 // noteFailure counts the failure of an operation as unfinished work, until the workflow's code reads the error.
-func (m *Machine) noteFailure(o *Op, kind string, err error) {
-	u, f := &m.unfinished, &callFailure{workName: workName{kind, o.name}}
+func (u *unfinishedWork) noteFailure(o *Op, kind string, err error) {
+	f := &callFailure{workName: workName{kind, o.name}}
 	u.setRead(f, false)
-	if m.code == nil {
+	if u.def.Worker == nil {
 		o.failure, f.err = f, err
 		return
 	}
@@ -123,30 +128,29 @@ func (u *unfinishedWork) passOn(coroutine *Op, err error) {
 
 // noteBranchFailure counts a coroutine's error as unfinished work, until the workflow's code reads it. It skips an
 // error that passOn has counted, and a coroutine that was canceled or has lost a race.
-func (m *Machine) noteBranchFailure(coroutine *Op, err *run.Error) {
+func (u *unfinishedWork) noteBranchFailure(coroutine *Op, err *run.Error) {
 	unwanted := coroutine.lostRace || coroutine.scope.err != nil || err == nil || err.Type == run.ErrorCanceled
-	if !m.settles() || coroutine.failure != nil || unwanted {
+	if !u.rules.settles() || coroutine.failure != nil || unwanted {
 		return
 	}
 	coroutine.failure = &callFailure{workName: workName{unfinished.BranchFailureUnread, err.Type}}
-	m.unfinished.setRead(coroutine.failure, false)
+	u.setRead(coroutine.failure, false)
 }
 
 // takeUnfinished applies the changes to the unfinished work that an SDK reports.
-func (m *Machine) takeUnfinished(changes []foreign.Unfinished) {
-	u := &m.unfinished
+func (u *unfinishedWork) takeUnfinished(changes []foreign.Unfinished) {
 	for _, c := range changes {
 		switch c.Kind {
 		case unfinished.CompensationOwed, unfinished.CompensationFailed:
 			u.add(c.Kind, u.boundedName(c.Name), c.Add)
 		case unfinished.BranchFailureUnread:
-			if m.settles() {
+			if u.rules.settles() {
 				u.add(c.Kind, u.boundedName(c.Name), c.Add)
 			}
 		case unfinished.ChildFailureUnread: // SDKs use this kind for steps too
 			u.setRead(u.failures[c.Seq], c.Add < 0)
 		case unfinished.ChildNotAwaited:
-			if o := m.ops[c.Seq]; o != nil {
+			if o := u.ops.open[c.Seq]; o != nil {
 				o.awaited = c.Add < 0
 			}
 		}
@@ -169,7 +173,7 @@ func (u *unfinishedWork) boundedName(name string) string {
 // reportUnfinished adds to the run's next commit a list of the work that the run leaves undone if it ends now.
 func (d *Driver) reportUnfinished(a *run.Advance) {
 	var end *run.End
-	if d.m.halted() {
+	if d.m.outcome.halted() {
 		end = EndOf(a)
 	}
 	succeeds := end != nil && (end.Status == run.Completed || end.Status == run.Continued)
@@ -178,7 +182,7 @@ func (d *Driver) reportUnfinished(a *run.Advance) {
 		omitted = []string{unfinished.CompensationOwed}
 	}
 	var report unfinishedWork
-	byCode := end != nil && d.m.halt == nil // reportOpenCalls then judges each open call
+	byCode := end != nil && d.m.outcome.halt == nil // reportOpenCalls then judges each open call
 	for w, n := range d.m.unfinished.counts {
 		if !slices.Contains(omitted, w.kind) && !(byCode && w.kind == unfinished.CallOpen) {
 			report.add(w.kind, w.name, n)
@@ -186,7 +190,7 @@ func (d *Driver) reportUnfinished(a *run.Advance) {
 	}
 	if byCode {
 		d.reportOpenCalls(&report, succeeds)
-		if n := len(d.m.droppedCalls()); n > 0 {
+		if n := len(d.m.calls.droppedCalls()); n > 0 {
 			report.add(unfinished.CallDropped, "", n)
 		}
 	}
@@ -197,22 +201,22 @@ func (d *Driver) reportUnfinished(a *run.Advance) {
 			report.add(unfinished.CallInterrupted, name, n)
 		}
 	}
-	if end == nil && d.m.hasCompensated() {
+	if end == nil && d.m.compensations.hasCompensated() {
 		report.add(unfinished.Compensating, "", 1)
 	}
 	if end != nil && end.Status == run.Failed {
-		a.ExpectedError = d.m.expects(end.Err) && !d.m.hasOtherFailure()
+		a.ExpectedError = d.m.unfinished.expects(end.Err) && !d.m.unfinished.hasOtherFailure()
 	}
 	a.Unfinished = report.items()
 }
 
 func (d *Driver) reportOpenCalls(report *unfinishedWork, succeeds bool) {
-	for _, o := range d.m.ops {
+	for _, o := range d.m.ops.open {
 		switch {
 		case o.overdue:
 		case o.kind == opChild && succeeds && o.isForgottenChild():
 			report.add(unfinished.ChildNotAwaited, o.name, 1)
-		case (d.m.cancelled || !succeeds) && d.m.reportsInterruptions() && d.mayTakeEffect(o):
+		case (d.m.settling.cancelled || !succeeds) && d.m.unfinished.reportsInterruptions() && d.mayTakeEffect(o):
 			report.add(unfinished.CallInterrupted, o.name, 1)
 		case o.kind != opStep || o.canceled:
 		case o.state == opBackoff || o.state == opBlocked:
@@ -270,31 +274,31 @@ type failedSteps struct {
 	other    uint64 // the number of the run's latest operation when a step failed in another way
 }
 
-func (m *Machine) expects(err *run.Error) bool {
-	return slices.Contains(m.def.Options.ExpectedErrors, err.Type)
+func (u *unfinishedWork) expects(err *run.Error) bool {
+	return slices.Contains(u.def.Options.ExpectedErrors, err.Type)
 }
 
 // noteStepError is called when a step ends with an error.
-func (m *Machine) noteStepError(o *Op, err error) {
+func (u *unfinishedWork) noteStepError(o *Op, err error) {
 	switch {
-	case len(m.def.Options.ExpectedErrors) == 0:
-	case m.expects(run.ToError(err)):
-		m.unfinished.steps.expected = o.seq
+	case len(u.def.Options.ExpectedErrors) == 0:
+	case u.expects(run.ToError(err)):
+		u.steps.expected = o.seq
 	case run.ToError(err).Type != run.ErrorCanceled || o.hasFailedAttempt():
-		m.unfinished.steps.other = m.seq
+		u.steps.other = u.ops.last
 	}
 }
 
 // hasOtherFailure reports whether an expected error (Options.ExpectedErrors) could hide another step's failure.
 // That is the case if a step is still being retried. It is also the case if a step failed in another way after the
 // code had called the step with the expected error.
-func (m *Machine) hasOtherFailure() bool {
-	for _, o := range m.ops {
+func (u *unfinishedWork) hasOtherFailure() bool {
+	for _, o := range u.ops.open {
 		if o.kind == opStep && o.hasFailedAttempt() {
 			return true
 		}
 	}
-	steps := m.unfinished.steps
+	steps := u.steps
 	return steps.expected != 0 && steps.other >= steps.expected
 }
 

@@ -12,13 +12,30 @@ import (
 	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
+// valueChecks encodes the values that a run's code sends, and judges the values that it cannot decode.
+type valueChecks struct {
+	decoding decoding
+
+	// The parts of the machine that it uses.
+	call     *call
+	calls    *callLog
+	co       *coroutines
+	def      *Definition
+	ops      *opTable
+	outcome  *outcome
+	recorder *recorder
+	replay   *replay
+	rules    *rules
+	run      *run.Run
+}
+
 // encodeWhole encodes v as JSON within the size limit, and checks whether the encoding loses data.
-func (m *Machine) encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
+func (vc *valueChecks) encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
 	data, err := run.Encode(what, v)
 	if err != nil {
 		return nil, err
 	}
-	if err := LossRules(m.rules()).Check(what, v, reader); err != nil {
+	if err := LossRules(vc.rules.version()).Check(what, v, reader); err != nil {
 		return nil, run.Invalid("%s: %v", what, err)
 	}
 	return data, nil
@@ -26,12 +43,12 @@ func (m *Machine) encodeWhole(what string, v any, reader lossless.Reader) (json.
 
 // encodeSent encodes a value that the run's code sends, such as a child's input. It also checks that the
 // JSON loses no data; see mustArrive.
-func (m *Machine) encodeSent(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
-	m.co.leaveIfAbandoned()
+func (vc *valueChecks) encodeSent(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
+	vc.co.leaveIfAbandoned()
 	data, err := run.Encode(what, v)
-	m.co.leaveIfAbandoned()
+	vc.co.leaveIfAbandoned()
 	if err == nil {
-		m.mustArrive(what, v, reader)
+		vc.mustArrive(what, v, reader)
 	}
 	return data, err
 }
@@ -40,46 +57,46 @@ func (m *Machine) encodeSent(what string, v any, reader lossless.Reader) (json.R
 // so that a deploy can fix the workflow's code.
 //
 // mustArrive cannot return an error instead, because a replay skips the check and must take the same path.
-func (m *Machine) mustArrive(what string, v any, reader lossless.Reader) {
-	if !m.checksValues() {
+func (vc *valueChecks) mustArrive(what string, v any, reader lossless.Reader) {
+	if !vc.checksValues() {
 		return
 	}
-	m.co.leaveIfAbandoned()
-	err := LossRules(m.rules()).Check(what, v, reader)
-	m.co.leaveIfAbandoned()
+	vc.co.leaveIfAbandoned()
+	err := LossRules(vc.rules.version()).Check(what, v, reader)
+	vc.co.leaveIfAbandoned()
 	if err != nil {
 		panic(what + ": " + err.Error())
 	}
 }
 
 // signalMustArrive is mustArrive for a signal that SignalOf.Message has made.
-func (m *Machine) signalMustArrive(s *run.Signal) {
-	if !m.checksValues() {
+func (vc *valueChecks) signalMustArrive(s *run.Signal) {
+	if !vc.checksValues() {
 		return
 	}
-	if err := LossRules(m.rules()).Refusal(s.Input); err != nil {
+	if err := LossRules(vc.rules.version()).Refusal(s.Input); err != nil {
 		panic(run.Refusal(err).Message)
 	}
 }
 
 // checksValues is false in a replay, and for the code of another SDK, which checks its own values.
-func (m *Machine) checksValues() bool {
-	return m.code == nil && m.run.Rules >= replayrules.Lossless && !m.replay.expects() && !m.hasPassed()
+func (vc *valueChecks) checksValues() bool {
+	return vc.def.Worker == nil && vc.rules.assigned >= replayrules.Lossless && !vc.replay.expects() && !vc.recorder.hasPassed()
 }
 
 // eventData encodes an event's data before managers.Effects gets it. Effects would check the value for data
 // loss even in a replay, which must skip that check.
-func (m *Machine) eventData(typ string, data any) any {
+func (vc *valueChecks) eventData(typ string, data any) any {
 	switch data.(type) {
 	case nil, []byte, json.RawMessage:
 		return data
 	}
 	encoded, err := json.Marshal(data)
-	m.co.leaveIfAbandoned()
+	vc.co.leaveIfAbandoned()
 	if err != nil {
 		return data // Effects reports the error
 	}
-	m.mustArrive("data of event "+typ, data, lossless.Public)
+	vc.mustArrive("data of event "+typ, data, lossless.Public)
 	return json.RawMessage(encoded)
 }
 

@@ -11,48 +11,48 @@ import (
 func Version(ctx Context, change string, lowest, highest int) int {
 	m := ctx.s.m
 	m.enterChanging()
-	version := m.version(change, lowest, highest)
-	m.checkVersion(change, version, lowest, highest)
+	version := m.recorder.version(change, lowest, highest)
+	m.recorder.checkVersion(change, version, lowest, highest)
 	return version
 }
 
 // checkVersion stops the workflow's code, which pauses the run, if the code has no branch for the run's
 // version of a change.
-func (m *Machine) checkVersion(change string, version, lowest, highest int) {
+func (rec *recorder) checkVersion(change string, version, lowest, highest int) {
 	if version < lowest || version > highest {
-		d := &run.Divergence{Revision: m.replay.seen, Recorded: fmt.Sprintf("version %d of change %q", version, change),
+		d := &run.Divergence{Revision: rec.replay.seen, Recorded: fmt.Sprintf("version %d of change %q", version, change),
 			Asked: fmt.Sprintf("versions %d to %d", lowest, highest)}
-		m.fail(&Fault{reason: reasonDivergence, details: d, err: d})
+		rec.outcome.fail(&Fault{reason: reasonDivergence, details: d, err: d})
 	}
 }
 
 // version implements Version. This package also uses it for changes of its own behaviour, whose names begin with
 // "edri.".
-func (m *Machine) version(change string, lowest, highest int) int {
-	version, known := m.versions[change]
+func (rec *recorder) version(change string, lowest, highest int) int {
+	version, known := rec.versions[change]
 	if !known {
-		version = m.mark(change, lowest, highest)
-		if m.versions == nil {
-			m.versions = make(map[string]int)
+		version = rec.mark(change, lowest, highest)
+		if rec.versions == nil {
+			rec.versions = make(map[string]int)
 		}
-		m.versions[change] = version
+		rec.versions[change] = version
 	}
 	return version
 }
 
 // adopts reports whether the run uses the new behaviour for a change in this package. It may record that choice in the
 // history, as Version does. So call it only at a point where the old and the new behaviour differ.
-func (m *Machine) adopts(change string) bool {
+func (rec *recorder) adopts(change string) bool {
 	// A run with such rules keeps the old behavior, and records no version.
-	if m.run.Rules < replayrules.Adopts && !m.replay.expects() {
-		return m.versions[change] == 1
+	if rec.rules.assigned < replayrules.Adopts && !rec.replay.expects() {
+		return rec.versions[change] == 1
 	}
-	return m.version(change, 0, 1) == 1
+	return rec.version(change, 0, 1) == 1
 }
 
-func (m *Machine) mark(change string, lowest, highest int) int {
-	r := &m.replay
-	if r.expects() || m.hasPassed() {
+func (rec *recorder) mark(change string, lowest, highest int) int {
+	r := rec.replay
+	if r.expects() || rec.hasPassed() {
 		if len(r.expected) == 0 || r.expected[0].kind != run.KindVersionMarked {
 			return lowest
 		}
@@ -60,11 +60,11 @@ func (m *Machine) mark(change string, lowest, highest int) int {
 		if Decode(r.expected[0].data, &was) != nil || was.Change != change {
 			return lowest
 		}
-		m.events++
+		rec.events++
 		r.expected = r.expected[1:]
 		return was.Version
 	}
-	m.emit(run.KindVersionMarked, run.MustMarshal(run.VersionRecord{Change: change, Version: highest}), nil)
+	rec.emit(run.KindVersionMarked, run.MustMarshal(run.VersionRecord{Change: change, Version: highest}), nil)
 	return highest
 }
 
@@ -80,5 +80,5 @@ func Upsert(ctx Context, attributes map[string]any) {
 	if err != nil {
 		panic(err) // searches would miss the run, and callers would ignore a returned error
 	}
-	m.emit(run.KindAttributesSet, data, run.SetAttributes{Attributes: attributes})
+	m.recorder.emit(run.KindAttributesSet, data, run.SetAttributes{Attributes: attributes})
 }
