@@ -31,7 +31,7 @@ const (
 
 // Config says how a Runner works. The zero Config has the defaults.
 type Config struct {
-	// Name is the worker's name, for display; default host name and process id.
+	// Name is the worker's name, for display; default hostname and process id.
 	Name string
 	// CacheSize is how many runs stay in memory between their inputs; default 1000. If a workflow
 	// has several versions, the limit applies to each. A run that is not in memory needs a replay.

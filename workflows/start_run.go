@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
@@ -79,8 +80,8 @@ func (r RunOf[Out]) Result(ctx context.Context) (Out, error) {
 // decodeOutside decodes an answer of a run for a caller that is not workflow code.
 func decodeOutside[T any](what string, data []byte) (T, error) {
 	var v, none T
-	if err := machine.Decode(data, &v); err != nil {
-		return none, machine.Outside(machine.Undecodable(what, err))
+	if err := jsonvalue.Decode(data, &v); err != nil {
+		return none, machine.Outside(jsonvalue.Undecodable(what, err))
 	}
 	return v, nil
 }

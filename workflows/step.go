@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/workflows/internal/attempt"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
@@ -37,8 +38,8 @@ func NewStep[In, Out any](name string, f func(context.Context, In) (Out, error),
 	}
 	s.Func = func(ctx context.Context, input json.RawMessage) (json.RawMessage, error) {
 		var in In
-		if err := machine.Decode(input, &in); err != nil {
-			return nil, machine.Undecodable("input of step "+name, err)
+		if err := jsonvalue.Decode(input, &in); err != nil {
+			return nil, jsonvalue.Undecodable("input of step "+name, err)
 		}
 		out, err := f(ctx, in)
 		if err != nil {
@@ -48,8 +49,8 @@ func NewStep[In, Out any](name string, f func(context.Context, In) (Out, error),
 	}
 	s.Check = func(result json.RawMessage) error {
 		var out Out
-		if err := machine.Decode(result, &out); err != nil {
-			return machine.Undecodable("result of step "+name, err)
+		if err := jsonvalue.Decode(result, &out); err != nil {
+			return jsonvalue.Undecodable("result of step "+name, err)
 		}
 		return nil
 	}

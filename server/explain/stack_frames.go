@@ -22,7 +22,7 @@ var (
 
 	// sdkFrame finds edri's own calls, and libraryFrame those of runtimes and installed packages.
 	sdkFrame = regexp.MustCompile(`[/\\]edri[/\\](_[\w/\\]+|flow)\.py"|(node_modules/(@[^/]+/)?edri|sdk/typescript)/(dist|src)/|` +
-		`^(created by )?github\.com/edri-io/edri/workflows(/internal/\w+)?\.`)
+		`^(created by )?github\.com/edri-io/edri/(workflows(/internal/\w+)?|internal/format/run)\.`)
 	libraryFrame = regexp.MustCompile(`(site|dist)-packages|lib(64)?/python3|"<frozen |node_modules|[ (]node:|/pkg/mod/`)
 )
 

@@ -35,6 +35,10 @@ main.fulfil({0x1})
 	/srv/main.go:31 +0x8
 github.com/edri-io/edri/workflows/internal/jsonvalue.Encode()
 	/edri/workflows/internal/jsonvalue/encode.go:9 +0x1
+github.com/edri-io/edri/internal/format/run.Encode()
+	/edri/internal/format/run/values.go:1 +0x2
+github.com/edri-io/edri/workflows/internal/attempt.(*attempt).call()
+	/edri/workflows/internal/attempt/attempt.go:1 +0x2
 github.com/edri-io/edri/workflows.(*task).call()
 	/edri/workflows/task.go:1 +0x2
 `, "main.fulfil({0x1})|    /srv/main.go:31 +0x8"},

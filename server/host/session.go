@@ -92,7 +92,7 @@ type inbox struct {
 	consumed uint64 // the last entry
 }
 
-// Receive implements workflows.Session.
+// Receive implements run.Session.
 func (s *budgetedSession) Receive() ([]run.Message, error) {
 	messages, err := s.Session.Receive()
 	if err != nil {
@@ -143,7 +143,7 @@ func (c *conn) count(in *inbox, bytes int) {
 	c.budget.inboxes.Add(int64(bytes))
 }
 
-// Send implements workflows.Session.
+// Send implements run.Session.
 func (s *budgetedSession) Send(r run.Reply) {
 	c := s.c
 	switch {
@@ -226,7 +226,7 @@ func (c *conn) offerCredits() {
 	}
 }
 
-// Close implements workflows.Session.
+// Close implements run.Session.
 func (s *budgetedSession) Close(graceful bool) {
 	s.unlink()
 	s.close(graceful)

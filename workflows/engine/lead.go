@@ -85,7 +85,7 @@ type task struct {
 	// deadline is 0 if no worker is awaited. The flag says whether the task is in dispatcher.orphans.
 	until    int64
 	orphaned bool
-	// instance identifies the worker that held the run and then disconnected (workflows.Worker.Instance).
+	// instance identifies the worker that held the run and then disconnected (run.Worker.Instance).
 	instance string
 	since    int64 // when the run began to wait for a worker
 	given    int64 // when the run was assigned; 0 if the worker already held it on connecting

@@ -14,7 +14,7 @@ type ConnectedWorker struct {
 	Workflows []run.Workflow
 	Runs      int    // the number of runs in the worker's memory
 	Slots     int    // how many steps the worker can execute at once; 0 if it has not said
-	SDK       string // the SDK that the worker reports; see workflows.Worker
+	SDK       string // the SDK that the worker reports; see run.Worker
 }
 
 // ConnectedWorkers returns the workers, sorted by name and then by join time. Only the leader can answer.

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-// workerSession implements workflows.Session for the in-memory cluster.
+// workerSession implements run.Session for the in-memory cluster.
 type workerSession struct {
 	*engine.Session
 	c     *Cluster

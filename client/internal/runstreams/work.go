@@ -121,7 +121,7 @@ func (s *workSession) take(dst []byte) (frame []byte, ok bool) {
 	return dst, len(dst) > 0
 }
 
-// Receive implements workflows.Session.
+// Receive implements run.Session.
 func (s *workSession) Receive() ([]run.Message, error) {
 	select {
 	case messages := <-s.received:
@@ -155,7 +155,7 @@ func (s *workSession) put(messages []run.Message) error {
 	}
 }
 
-// Send implements workflows.Session.
+// Send implements run.Session.
 func (s *workSession) Send(r run.Reply) {
 	b, err := runwire.EncodeReply(r)
 	if err != nil {
@@ -186,7 +186,7 @@ func (s *workSession) refuse(r run.Reply, err error) {
 	go func() { _ = s.put([]run.Message{{Advanced: &told}}) }() // Send must not block
 }
 
-// Close implements workflows.Session.
+// Close implements run.Session.
 func (s *workSession) Close(graceful bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

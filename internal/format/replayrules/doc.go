@@ -20,8 +20,8 @@ const (
 	AllInputs = 2
 
 	// Repaired replays a history that a person has repaired: it has discounted failures
-	// (workflows.ResetRecord.Failures) or a step's result that the person gave
-	// (workflows.StepResolved). The code is still called by the run's own rules.
+	// (run.ResetRecord.Failures) or a step's result that the person gave
+	// (run.StepResolved). The code is still called by the run's own rules.
 	Repaired = 3
 
 	// Permits replays a history with permits of steps, or with things that the code has sent to other runs

@@ -32,74 +32,74 @@ type abandoned struct {
 }
 
 // drop cancels a step's attempt whose result the run no longer needs.
-func (t *attempt) drop() {
-	t.cancel(errGone)
-	t.abandon(stopTime)
+func (a *attempt) drop() {
+	a.cancel(errGone)
+	a.abandon(stopTime)
 }
 
 // abandon lets another step run in this step's place, if the step function still runs after the given time.
 // It starts a goroutine, which exits when the function returns.
-func (t *attempt) abandon(after time.Duration) {
-	if t.abandoned.Swap(true) {
+func (a *attempt) abandon(after time.Duration) {
+	if a.abandoned.Swap(true) {
 		return
 	}
 	go func() {
-		if t.outlasts(after) && t.hasSlot.Swap(false) {
-			t.giveSlotAway()
+		if a.outlasts(after) && a.hasSlot.Swap(false) {
+			a.giveSlotAway()
 		}
 	}()
 }
 
 // outlasts waits up to d, and reports whether the step function is then still running.
-func (t *attempt) outlasts(d time.Duration) bool {
+func (a *attempt) outlasts(d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
-	case <-t.returned:
+	case <-a.returned:
 		return false
 	case <-timer.C:
 		return true
 	}
 }
 
-func (t *attempt) giveSlotAway() {
-	t.worker.Log.Warn(warnings.StepDoesNotStop, "a step does not stop; give its calls timeouts of their own", "run", t.run.ID, "step", t.Call.Name, "attempt", t.Attempt)
-	t.worker.Slots.abandoned.withSlot.Add(1)
-	t.worker.Session.TellLoad()
+func (a *attempt) giveSlotAway() {
+	a.worker.Log.Warn(warnings.StepDoesNotStop, "a step does not stop; give its calls timeouts of their own", "run", a.run.ID, "step", a.Call.Name, "attempt", a.Attempt)
+	a.worker.Slots.abandoned.withSlot.Add(1)
+	a.worker.Session.TellLoad()
 	select {
-	case t.worker.Slots.abandoned.withoutSlot <- struct{}{}:
-		defer func() { <-t.worker.Slots.abandoned.withoutSlot }()
-		<-t.worker.Slots.tokens
-	case t.worker.Slots.abandoned.slots <- struct{}{}:
-	case <-t.returned:
-		<-t.worker.Slots.tokens
+	case a.worker.Slots.abandoned.withoutSlot <- struct{}{}:
+		defer func() { <-a.worker.Slots.abandoned.withoutSlot }()
+		<-a.worker.Slots.tokens
+	case a.worker.Slots.abandoned.slots <- struct{}{}:
+	case <-a.returned:
+		<-a.worker.Slots.tokens
 	}
-	t.worker.Slots.abandoned.withSlot.Add(-1)
-	t.worker.Session.TellLoad()
-	<-t.returned
+	a.worker.Slots.abandoned.withSlot.Add(-1)
+	a.worker.Session.TellLoad()
+	<-a.returned
 }
 
 // interrupt asks the attempt of a canceled step to end. After a timeout, the run waits only stopTime for
 // the attempt to end.
-func (t *attempt) interrupt(timedOut bool) {
-	t.cancel(errStepCanceled)
-	if !timedOut || t.run.Rules < replayrules.Timeouts {
+func (a *attempt) interrupt(timedOut bool) {
+	a.cancel(errStepCanceled)
+	if !timedOut || a.run.Rules < replayrules.Timeouts {
 		return
 	}
 	go func() {
-		if t.outlasts(stopTime) && t.called.Load() {
-			t.report(nil, run.Cancellation(fmt.Sprintf("the step did not stop within %v of a timeout, and may still take effect", stopTime)))
-			t.abandon(0)
+		if a.outlasts(stopTime) && a.called.Load() {
+			a.report(nil, run.Cancellation(fmt.Sprintf("the step did not stop within %v of a timeout, and may still take effect", stopTime)))
+			a.abandon(0)
 		}
 	}()
 }
 
 // succeededLate warns that a step has succeeded after the run stopped waiting for its result.
-func (t *attempt) succeededLate() {
-	t.worker.Log.Warn(warnings.StepSucceededLate, "a step has succeeded after its timeout; its result and effects are discarded", "run", t.run.ID, "step", t.Call.Name, "attempt", t.Attempt)
+func (a *attempt) succeededLate() {
+	a.worker.Log.Warn(warnings.StepSucceededLate, "a step has succeeded after its timeout; its result and effects are discarded", "run", a.run.ID, "step", a.Call.Name, "attempt", a.Attempt)
 	// Tell the SDK about the late success only if the step was canceled, because then no retry follows. After the
 	// step's own timeout, a retry follows with the same effect id.
-	if t.foreign != nil && errors.Is(context.Cause(t.ctx), errStepCanceled) {
-		t.set.foreign.SucceededLate(t.foreign)
+	if a.foreign != nil && errors.Is(context.Cause(a.ctx), errStepCanceled) {
+		a.set.foreign.SucceededLate(a.foreign)
 	}
 }

@@ -46,12 +46,12 @@ type attempt struct {
 	began    time.Time
 	once     sync.Once // ensures that only one result is reported
 
-	state   atomic.Int32 // whether the attempt waits, has begun or was withdrawn; see taskWaits
+	state   atomic.Int32 // whether the attempt waits, has begun or was withdrawn; see stateWaits
 	hasSlot atomic.Bool
 	// idStored is closed when the history has the step's effect id. It is nil if the history had the id at once.
 	idStored <-chan struct{}
-	// These fields track a step function that may never return; see task_abandon.go. The first flag is set just before
-	// the function is called, and task.began is valid from then on. The channel is closed when task.execute returns.
+	// These fields track a step function that may never return; see abandon.go. The first flag is set just before
+	// the function is called, and attempt.began is valid from then on. The channel is closed when attempt.execute returns.
 	called, abandoned atomic.Bool
 	returned          chan struct{}
 
@@ -68,61 +68,61 @@ type attempt struct {
 	pace    time.Duration   // the current delay before heartbeat details are recorded
 }
 
-// execute is the goroutine of a task.
-func (t *attempt) execute() {
+// execute is the goroutine of an attempt.
+func (a *attempt) execute() {
 	goroutines.GrowStack()
-	defer close(t.returned)
-	defer t.cancel(nil)
-	if t.foreign != nil && t.foreign.Sent != nil {
-		defer t.foreign.Sent()
+	defer close(a.returned)
+	defer a.cancel(nil)
+	if a.foreign != nil && a.foreign.Sent != nil {
+		defer a.foreign.Sent()
 	}
-	if gate := t.worker.Gate; gate != nil {
-		defer t.passGate(gate)()
+	if gate := a.worker.Gate; gate != nil {
+		defer a.passGate(gate)()
 	}
-	if t.After > 0 && timing.Sleep(t.ctx, t.After) != nil {
-		t.endsUnbegun()
+	if a.After > 0 && timing.Sleep(a.ctx, a.After) != nil {
+		a.endsUnbegun()
 		return
 	}
-	defer t.endTurn()
-	if !t.awaitTurn() || !t.acquire() {
+	defer a.endTurn()
+	if !a.awaitTurn() || !a.acquire() {
 		return
 	}
-	defer t.freeSlot()
-	if !t.awaitRecords() {
+	defer a.freeSlot()
+	if !a.awaitRecords() {
 		return
 	}
-	t.worker.Slots.running.Add(1)
-	defer t.worker.Slots.running.Add(-1)
-	t.began = t.worker.Clock.Now().Add(-t.age)
-	t.called.Store(true)
-	ctx, release := t.limited()
+	a.worker.Slots.running.Add(1)
+	defer a.worker.Slots.running.Add(-1)
+	a.began = a.worker.Clock.Now().Add(-a.age)
+	a.called.Store(true)
+	ctx, release := a.limited()
 	defer release()
-	defer t.stopHeartbeats()
-	defer t.stopOutput()
+	defer a.stopHeartbeats()
+	defer a.stopOutput()
 	var span spans.Span
 	if spans.On() {
-		ctx, span = t.startSpan(ctx)
+		ctx, span = a.startSpan(ctx)
 	}
-	out, err := t.call(context.WithValue(ctx, contextKey{}, t))
+	out, err := a.call(context.WithValue(ctx, contextKey{}, a))
 	if err == nil {
-		t.warnIfShutDown()
-		err = cmp.Or(t.checkNesting(out), t.complete())
+		a.warnIfShutDown()
+		err = cmp.Or(a.checkNesting(out), a.complete())
 	}
-	err = t.stopAtRefusal(err)
+	err = a.stopAtRefusal(err)
 	if cause := context.Cause(ctx); err != nil && cause != nil && errors.Is(err, ctx.Err()) {
 		err = cause // the cause is more specific than ctx.Err()
 	}
 	if span != nil {
-		t.endSpan(span, err)
+		a.endSpan(span, err)
 	}
-	t.freeSlot() // first, so that the leader learns with the result that the worker has room again
-	if !t.report(out, err) && err == nil {
-		t.succeededLate()
+	a.freeSlot() // first, so that the leader learns with the result that the worker has room again
+	if !a.report(out, err) && err == nil {
+		a.succeededLate()
 	}
 }
 
 // call calls the step function, and converts a panic to an error.
-func (t *attempt) call(ctx context.Context) (out json.RawMessage, err error) {
+func (a *attempt) call(ctx context.Context) (out json.RawMessage, err error) {
 	returned := false
 	defer func() {
 		p := recover()
@@ -131,15 +131,15 @@ func (t *attempt) call(ctx context.Context) (out json.RawMessage, err error) {
 		}
 		if p != nil {
 			stack := string(debug.Stack())
-			t.worker.Log.Logger.Error("step panicked", "run", t.run.ID, "step", t.Call.Name, "panic", fmt.Sprint(p), "stack", stack)
+			a.worker.Log.Logger.Error("step panicked", "run", a.run.ID, "step", a.Call.Name, "panic", fmt.Sprint(p), "stack", stack)
 			out, err = nil, machine.NewError(run.ErrorPanic, fmt.Sprint(p), machine.StackDetails{Text: fmt.Sprint(p), Stack: stack})
 		}
 		if !returned {
-			// Report here, because after runtime.Goexit control never returns to task.execute.
-			t.report(out, err)
+			// Report here, because after runtime.Goexit control never returns to attempt.execute.
+			a.report(out, err)
 		}
 	}()
-	out, err = t.callWithMiddleware(ctx)
+	out, err = a.callWithMiddleware(ctx)
 	returned = true
 	if broken := nilerror.Check(err); broken != nil { // pause the run, because the step may have succeeded
 		return nil, run.RefusedResult{Err: run.Invalid("%v", broken)}
@@ -148,45 +148,45 @@ func (t *attempt) call(ctx context.Context) (out json.RawMessage, err error) {
 }
 
 // report passes the attempt's result to the run, unless a result was reported before.
-func (t *attempt) report(out json.RawMessage, err error) (first bool) {
-	t.once.Do(func() {
+func (a *attempt) report(out json.RawMessage, err error) (first bool) {
+	a.once.Do(func() {
 		first = true
-		res := &machine.Result{Seq: t.Seq, Attempt: t.Attempt, Began: t.began, Ended: t.worker.Clock.Now(), Heartbeat: t.lastDetails(), Foreign: t.foreign}
+		res := &machine.Result{Seq: a.Seq, Attempt: a.Attempt, Began: a.began, Ended: a.worker.Clock.Now(), Heartbeat: a.lastDetails(), Foreign: a.foreign}
 		if err == nil {
-			res.Out, res.Effects = out, t.effects
-			res.FirstBegan = t.FirstBegan
+			res.Out, res.Effects = out, a.effects
+			res.FirstBegan = a.FirstBegan
 		} else {
 			if refused, ok := errors.AsType[run.RefusedResult](err); ok {
 				err, res.Pauses = refused.Err, true
 			}
-			res.Err = t.failure(err)
+			res.Err = a.failure(err)
 		}
 		if res.Err != nil && res.Err.Type != run.ErrorCanceled {
-			t.worker.Log.Logger.Log(t.worker.Base, t.levelOf(res.Err), "step failed",
-				"run", t.run.ID, "workflow", t.run.Type, "step", t.Call.Name, "attempt", t.Attempt, "error", res.Err)
+			a.worker.Log.Logger.Log(a.worker.Base, a.levelOf(res.Err), "step failed",
+				"run", a.run.ID, "workflow", a.run.Type, "step", a.Call.Name, "attempt", a.Attempt, "error", res.Err)
 		}
-		t.set.post(func() {
+		a.set.post(func() {
 			if err != nil && res.Err == nil {
-				if t.Suspect && t.state.Load() == stateBegun {
-					t.addSuspectResult(machine.SuspectWaits)
+				if a.Suspect && a.state.Load() == stateBegun {
+					a.addSuspectResult(machine.SuspectWaits)
 				}
-				t.recordHeartbeat()
-				t.leave()
+				a.recordHeartbeat()
+				a.leave()
 				return
 			}
-			t.leave()
-			t.set.owner.MarkActive()
-			t.set.owner.Driver().AddResult(res)
+			a.leave()
+			a.set.owner.MarkActive()
+			a.set.owner.Driver().AddResult(res)
 		})
-		t.endTurn() // after a timeout, the function may never return
+		a.endTurn() // after a timeout, the function may never return
 	})
 	return first
 }
 
 // leave removes this attempt from the run's list of active attempts.
-func (t *attempt) leave() {
-	if t.set.bySeq[t.Seq] == t {
-		delete(t.set.bySeq, t.Seq)
+func (a *attempt) leave() {
+	if a.set.bySeq[a.Seq] == a {
+		delete(a.set.bySeq, a.Seq)
 	}
 }
 
@@ -194,15 +194,15 @@ func (t *attempt) leave() {
 var ErrShutdown = errors.New("the worker shuts down")
 
 // callWithMiddleware calls the step's function inside Options.Around.
-func (t *attempt) callWithMiddleware(ctx context.Context) (json.RawMessage, error) {
-	if t.foreign != nil {
-		return attemptForeign(ctx, t.Call.Input)
+func (a *attempt) callWithMiddleware(ctx context.Context) (json.RawMessage, error) {
+	if a.foreign != nil {
+		return attemptForeign(ctx, a.Call.Input)
 	}
-	if len(t.Around) == 0 {
-		return t.Call.Func(ctx, t.Call.Input)
+	if len(a.Around) == 0 {
+		return a.Call.Func(ctx, a.Call.Input)
 	}
-	work := managers.Work{Name: t.Call.Name, Run: t.run.ID, Memo: t.Memo}
-	return middleware.Call(ctx, t.Around, work, func(ctx context.Context) (json.RawMessage, error) {
-		return t.Call.Func(ctx, t.Call.Input)
+	work := managers.Work{Name: a.Call.Name, Run: a.run.ID, Memo: a.Memo}
+	return middleware.Call(ctx, a.Around, work, func(ctx context.Context) (json.RawMessage, error) {
+		return a.Call.Func(ctx, a.Call.Input)
 	})
 }

@@ -11,11 +11,11 @@ type contextKey struct{}
 
 // attemptOf returns the attempt that ctx belongs to.
 func attemptOf(ctx context.Context) *attempt {
-	t, ok := ctx.Value(contextKey{}).(*attempt)
+	a, ok := ctx.Value(contextKey{}).(*attempt)
 	if !ok {
 		panic("workflows: the context is not that of a step's function")
 	}
-	return t
+	return a
 }
 
 // Effects implements workflows.Effects.
@@ -23,9 +23,9 @@ func Effects(ctx context.Context) *managers.Effects { return &attemptOf(ctx).eff
 
 // EffectID implements workflows.EffectID.
 func EffectID(ctx context.Context) string {
-	t := attemptOf(ctx)
-	t.gaveEffectID.Store(true)
-	return t.IDs.Step(t.run.ID)
+	a := attemptOf(ctx)
+	a.gaveEffectID.Store(true)
+	return a.IDs.Step(a.run.ID)
 }
 
 // Number implements workflows.Attempt.

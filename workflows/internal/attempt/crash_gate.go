@@ -41,7 +41,7 @@ type suspectGate struct {
 // enter tries to admit an attempt of a step that may have crashed a worker. It succeeds and returns nil if no other
 // such attempt runs, or if the caller forces it. Otherwise it returns a channel that is closed when the other
 // attempts have left.
-func (g *suspectGate) enter(t *attempt, force bool) (again <-chan struct{}) {
+func (g *suspectGate) enter(a *attempt, force bool) (again <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(g.inside) == 0 {
@@ -49,18 +49,18 @@ func (g *suspectGate) enter(t *attempt, force bool) (again <-chan struct{}) {
 	} else if !force {
 		return g.empty
 	}
-	g.inside[t] = true
+	g.inside[a] = true
 	return nil
 }
 
-func (g *suspectGate) leave(t *attempt) {
+func (g *suspectGate) leave(a *attempt) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !g.inside[t] {
+	if !g.inside[a] {
 		return
 	}
-	delete(g.inside, t)
-	if g.tried == t {
+	delete(g.inside, a)
+	if g.tried == a {
 		g.tried = nil
 	}
 	if len(g.inside) == 0 {
@@ -69,66 +69,66 @@ func (g *suspectGate) leave(t *attempt) {
 	}
 }
 
-// begin is called when the attempt t is about to start. It records whether a suspect, which is a step that may have
+// begin is called when an attempt is about to start. It records whether a suspect, which is a step that may have
 // crashed a worker, runs alone. A later crash can then be blamed on the right step.
 //
-// The first channel is for the record of the suspect that is already running. The second is for the record of t, if
-// t is a suspect. Each channel is closed when its record is committed, and is nil if there is no record.
-func (g *suspectGate) begin(t *attempt) (tried, own <-chan struct{}) {
+// The first channel is for the record of the suspect that is already running. The second is for the record of the new attempt, if
+// it is a suspect. Each channel is closed when its record is committed, and is nil if there is no record.
+func (g *suspectGate) begin(a *attempt) (tried, own <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	switch {
 	case g.tried == nil:
-	case t.Losses > 0:
+	case a.Losses > 0:
 		g.recorded = g.tried.recordSuspect(machine.SuspectShared)
 		g.tried = nil
 	case g.state == machine.SuspectAlone:
 		g.state = machine.SuspectOnly
 		g.recorded = g.tried.recordSuspect(g.state)
 	}
-	if !t.Suspect {
+	if !a.Suspect {
 		return g.recorded, nil
 	}
 	if len(g.inside) > 1 {
-		return g.recorded, t.recordSuspect(machine.SuspectShared)
+		return g.recorded, a.recordSuspect(machine.SuspectShared)
 	}
-	g.tried, g.state = t, machine.SuspectAlone
-	if len(t.worker.Slots.tokens) > 1 {
+	g.tried, g.state = a, machine.SuspectAlone
+	if len(a.worker.Slots.tokens) > 1 {
 		g.state = machine.SuspectOnly
 	}
-	return g.recorded, t.recordSuspect(g.state)
+	return g.recorded, a.recordSuspect(g.state)
 }
 
 // turnWait returns how long the attempt may wait for its turn. Steps that may have crashed a worker take turns.
-func (t *attempt) turnWait() time.Duration {
-	if t.Losses < machine.SuspectLosses || t.attached {
+func (a *attempt) turnWait() time.Duration {
+	if a.Losses < machine.SuspectLosses || a.attached {
 		return 0
 	}
-	wait := firstTurnWait << (2 * min(t.Losses-machine.SuspectLosses, 6))
-	if !t.Blamed {
+	wait := firstTurnWait << (2 * min(a.Losses-machine.SuspectLosses, 6))
+	if !a.Blamed {
 		wait = min(wait, longestTurnWait)
 	}
-	if total := t.Call.Options.ScheduleToClose; total > 0 {
-		wait = min(wait, t.Asked.Add(total).Sub(t.worker.Clock.Now())/2)
+	if total := a.Call.Options.ScheduleToClose; total > 0 {
+		wait = min(wait, a.Asked.Add(total).Sub(a.worker.Clock.Now())/2)
 	}
 	return wait
 }
 
 // awaitTurn makes a step that may have crashed a worker wait for its turn to run (see suspectGate). It
 // reports false if the attempt is canceled first.
-func (t *attempt) awaitTurn() bool {
-	if t.Losses == 0 {
+func (a *attempt) awaitTurn() bool {
+	if a.Losses == 0 {
 		return true
 	}
-	limited, cancel := context.WithTimeout(t.ctx, t.turnWait())
+	limited, cancel := context.WithTimeout(a.ctx, a.turnWait())
 	defer cancel()
-	if t.Losses > machine.SuspectLosses {
-		t.worker.Log.Logger.Warn("step keeps losing workers, and waits for its turn",
-			"run", t.run.ID, "step", t.Call.Name, "losses", t.Losses, "limit", t.turnWait())
+	if a.Losses > machine.SuspectLosses {
+		a.worker.Log.Logger.Warn("step keeps losing workers, and waits for its turn",
+			"run", a.run.ID, "step", a.Call.Name, "losses", a.Losses, "limit", a.turnWait())
 		_ = timing.Sleep(limited, headStart) // the loop below checks both contexts
 	}
-	for !t.endsUnbegun() {
-		again := t.worker.Slots.suspects.enter(t, limited.Err() != nil)
+	for !a.endsUnbegun() {
+		again := a.worker.Slots.suspects.enter(a, limited.Err() != nil)
 		if again == nil {
 			return true
 		}
@@ -142,52 +142,52 @@ func (t *attempt) awaitTurn() bool {
 
 // awaitRecords waits until the history says which steps run together, so that a crash of the worker cannot
 // be blamed on the wrong step. It reports whether the attempt can go on.
-func (t *attempt) awaitRecords() bool {
-	tried, own := t.worker.Slots.suspects.begin(t)
-	if tried != nil && !t.attached {
+func (a *attempt) awaitRecords() bool {
+	tried, own := a.worker.Slots.suspects.begin(a)
+	if tried != nil && !a.attached {
 		select {
 		case <-tried:
 		case <-time.After(longestRecordWait):
-		case <-t.ctx.Done():
+		case <-a.ctx.Done():
 		}
 	}
-	if own != nil && !t.attached {
+	if own != nil && !a.attached {
 		select {
 		case <-own:
-		case <-t.ctx.Done():
+		case <-a.ctx.Done():
 		}
 	}
-	return tried == nil && own == nil || !t.endsUnbegun()
+	return tried == nil && own == nil || !a.endsUnbegun()
 }
 
 // endsUnbegun ends an attempt that was canceled before its function began, and reports whether it did.
-func (t *attempt) endsUnbegun() bool {
-	if t.ctx.Err() == nil || t.attached {
+func (a *attempt) endsUnbegun() bool {
+	if a.ctx.Err() == nil || a.attached {
 		return false
 	}
-	t.began = t.worker.Clock.Now()
-	t.report(nil, context.Cause(t.ctx))
+	a.began = a.worker.Clock.Now()
+	a.report(nil, context.Cause(a.ctx))
 	return true
 }
 
 // Steps that may have crashed a worker run one at a time. endTurn admits the next such step once this
 // attempt's result is committed, so that a crash cannot lose the result.
-func (t *attempt) endTurn() {
-	if t.Losses > 0 {
-		t.set.afterCommit(func() { t.worker.Slots.suspects.leave(t) })
+func (a *attempt) endTurn() {
+	if a.Losses > 0 {
+		a.set.afterCommit(func() { a.worker.Slots.suspects.leave(a) })
 	}
 }
 
 // recordSuspect writes to the history the state (StepRecord.Suspect) of an attempt that may crash its
 // worker. The returned channel is closed when the record is committed or the run has left the worker.
-func (t *attempt) recordSuspect(state string) <-chan struct{} {
+func (a *attempt) recordSuspect(state string) <-chan struct{} {
 	done := make(chan struct{})
-	t.set.post(func() { t.addSuspectResult(state) })
-	t.set.afterCommit(func() { close(done) })
+	a.set.post(func() { a.addSuspectResult(state) })
+	a.set.afterCommit(func() { close(done) })
 	return done
 }
 
-func (t *attempt) addSuspectResult(state string) {
-	now := t.worker.Clock.Now()
-	t.set.owner.Driver().AddResult(&machine.Result{Seq: t.Seq, Attempt: t.Attempt, Began: now, Ended: now, GoesOn: true, Suspect: state})
+func (a *attempt) addSuspectResult(state string) {
+	now := a.worker.Clock.Now()
+	a.set.owner.Driver().AddResult(&machine.Result{Seq: a.Seq, Attempt: a.Attempt, Began: now, Ended: now, GoesOn: true, Suspect: state})
 }

@@ -17,12 +17,12 @@ import (
 
 // complete prepares a successful step's commit. It stores the step's output, fills in defaults such as
 // event ids in the effects, and checks the effects.
-func (t *attempt) complete() error {
-	if err := t.finishOutput(); err != nil {
+func (a *attempt) complete() error {
+	if err := a.finishOutput(); err != nil {
 		return err
 	}
-	e := &t.effects
-	if err := cmp.Or(e.Err(), t.refusedEffect()); err != nil {
+	e := &a.effects
+	if err := cmp.Or(e.Err(), a.refusedEffect()); err != nil {
 		return machine.InvalidEffects("effects", err)
 	}
 	if e.Response != nil {
@@ -30,12 +30,12 @@ func (t *attempt) complete() error {
 	}
 	for _, check := range e.Checks {
 		// Refuse a check of the run's own history: its failure would look like another worker's commit.
-		if check.Stream == run.HistoryStream(t.run.ID) {
+		if check.Stream == run.HistoryStream(a.run.ID) {
 			return run.Invalid("effects: a step cannot check the history of its own run")
 		}
 	}
 	for i := range e.Cancels {
-		e.Cancels[i].Source = cmp.Or(e.Cancels[i].Source, run.SourceOf(t.run.Type))
+		e.Cancels[i].Source = cmp.Or(e.Cancels[i].Source, run.SourceOf(a.run.Type))
 	}
 	guardsDuplicates := changesBesideAppends(e)
 	for i := range e.Appends {
@@ -44,21 +44,21 @@ func (t *attempt) complete() error {
 		_, isDecided := made.Extensions[event.AttrDecided]
 		e.Appends[i].FailIfDuplicate = guardsDuplicates && made.ID != "" && !isDecided
 		if made.ID == "" {
-			made.ID = t.IDs.Event(strconv.Itoa(i))
-		} else if t.run.Rules >= replayrules.Defaults07 {
+			made.ID = a.IDs.Event(strconv.Itoa(i))
+		} else if a.run.Rules >= replayrules.Defaults07 {
 			e.Appends[i].IDPerTime = true
 		}
 		if made.Source == "" {
-			made.Source = run.SourceOf(t.run.Type)
+			made.Source = run.SourceOf(a.run.Type)
 		}
-		if _, own := made.Extensions[event.AttrCorrelation]; !own && t.run.Correlation != "" {
+		if _, own := made.Extensions[event.AttrCorrelation]; !own && a.run.Correlation != "" {
 			made.Extensions = maps.Clone(made.Extensions)
 			if made.Extensions == nil {
 				made.Extensions = make(map[string]event.Value, 1)
 			}
-			made.Extensions[event.AttrCorrelation] = event.String(t.run.Correlation)
+			made.Extensions[event.AttrCorrelation] = event.String(a.run.Correlation)
 		}
-		t.trace.Fill(made)
+		a.trace.Fill(made)
 		if err := made.Validate(); err != nil {
 			return machine.InvalidEffects(fmt.Sprint("effect ", i), err)
 		}
@@ -68,7 +68,7 @@ func (t *attempt) complete() error {
 			return machine.InvalidEffects("effects", err)
 		}
 		if c := &e.Runs[i]; c.Workflow != "" {
-			t.completeStart(c, i)
+			a.completeStart(c, i)
 		}
 	}
 	for i, k := range e.Keys {
@@ -87,17 +87,17 @@ func changesBesideAppends(e *managers.Effects) bool {
 }
 
 // completeStart sets the default cause, ID and correlation of a run that the step's effects start.
-func (t *attempt) completeStart(c *managers.RunChange, index int) {
+func (a *attempt) completeStart(c *managers.RunChange, index int) {
 	if c.Cause == "" {
 		chosenID := c.ID
 		if c.PassSignal { // two such starts with one id can make two runs, which need different causes
 			chosenID = ""
 		}
-		c.Cause = ids.StartCause(t.IDs.Hash, chosenID, index)
+		c.Cause = ids.StartCause(a.IDs.Hash, chosenID, index)
 	}
 	if c.Signal != "" {
 		c.SameWorkflow = true
 	}
-	c.ID = cmp.Or(c.ID, t.IDs.Run(index))
-	c.Correlation = cmp.Or(c.Correlation, t.run.Correlation)
+	c.ID = cmp.Or(c.ID, a.IDs.Run(index))
+	c.Correlation = cmp.Or(c.Correlation, a.run.Correlation)
 }

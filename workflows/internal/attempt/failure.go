@@ -18,24 +18,24 @@ import (
 
 // failure returns the error to record for a failed attempt. It returns nil if the attempt does not count, because
 // the worker has interrupted it.
-func (t *attempt) failure(err error) *run.Error {
+func (a *attempt) failure(err error) *run.Error {
 	var which run.TimeoutError
-	switch cause := context.Cause(t.ctx); {
+	switch cause := context.Cause(a.ctx); {
 	case errors.As(err, &which):
-		return t.timedOut(string(which))
+		return a.timedOut(string(which))
 	case errors.Is(cause, errStepCanceled) && (errors.Is(err, errStepCanceled) || errors.Is(err, context.Canceled)):
-		if !t.called.Load() && !t.attached && t.After == 0 {
+		if !a.called.Load() && !a.attached && a.After == 0 {
 			return run.Cancellation(machine.NotUnderWay)
 		}
 		return run.Cancellation("the step was canceled")
 	case cause != nil && !errors.Is(cause, errStepCanceled):
 		return nil
 	}
-	e := t.withLoss(run.ToRecorded(err))
+	e := a.withLoss(run.ToRecorded(err))
 	if v, ok := errors.AsType[verdict](err); ok {
 		e = withVerdict(e, v)
 	}
-	listed := t.Call.Options.Retry.NonRetryable
+	listed := a.Call.Options.Retry.NonRetryable
 	if !slices.Contains(listed, e.Type) && hasListedType(err, listed) {
 		return run.ToError(run.Final(e))
 	}
@@ -62,8 +62,8 @@ func withVerdict(e *run.Error, v verdict) *run.Error {
 
 // levelOf returns the log level of a failed attempt. An error that the step has declared as final, such as a declined
 // card, is an outcome for the workflow's code, and no warning.
-func (t *attempt) levelOf(e *run.Error) slog.Level {
-	final := e.Final || slices.Contains(t.Call.Options.Retry.NonRetryable, e.Type)
+func (a *attempt) levelOf(e *run.Error) slog.Level {
+	final := e.Final || slices.Contains(a.Call.Options.Retry.NonRetryable, e.Type)
 	if final && !strings.HasPrefix(e.Type, "edri.") {
 		return slog.LevelInfo
 	}
@@ -82,8 +82,8 @@ func hasListedType(err error, types []string) bool {
 	return slices.Contains(types, run.AsError(err).Type)
 }
 
-func (t *attempt) timedOut(which string) *run.Error {
-	said := t.lastDetails()
+func (a *attempt) timedOut(which string) *run.Error {
+	said := a.lastDetails()
 	if said == nil {
 		return machine.NewTimeout(which, nil)
 	}
@@ -96,11 +96,11 @@ func (t *attempt) timedOut(which string) *run.Error {
 
 // stopAtRefusal prevents further retries of a step if err says that a value cannot be encoded or sent. If
 // the retry policy would never return the error to the workflow's code, the result pauses the run instead.
-func (t *attempt) stopAtRefusal(err error) error {
+func (a *attempt) stopAtRefusal(err error) error {
 	if _, ok := errors.AsType[lossless.Refused](err); !ok {
 		return err
 	}
-	if machine.FailsAfter(&t.Call.Options.Retry, run.AsError(err).Type) == 0 {
+	if machine.FailsAfter(&a.Call.Options.Retry, run.AsError(err).Type) == 0 {
 		return run.RefusedResult{Err: run.Final(err)}
 	}
 	return run.Final(err)
@@ -110,19 +110,19 @@ func (t *attempt) stopAtRefusal(err error) error {
 const maxResultNesting = 499
 
 // checkNesting pauses the run at a step whose result the cluster would refuse as nested too deeply.
-func (t *attempt) checkNesting(result json.RawMessage) error {
+func (a *attempt) checkNesting(result json.RawMessage) error {
 	if len(result) <= 2*maxResultNesting || jsonvalue.Nesting(result) <= maxResultNesting {
 		return nil
 	}
 	return run.RefusedResult{Err: run.Invalid("result of step %s: arrays and objects nest %d levels deep, and the limit is %d; return a flatter value, or a string",
-		t.Call.Name, jsonvalue.Nesting(result), maxResultNesting)}
+		a.Call.Name, jsonvalue.Nesting(result), maxResultNesting)}
 }
 
 // warnIfShutDown is called when a step returns a result. If a shutdown has interrupted the step, the result may cover
 // only a part of the work. It still counts, because another attempt would repeat the work of a step that has finished.
-func (t *attempt) warnIfShutDown() {
-	if errors.Is(context.Cause(t.ctx), ErrShutdown) {
-		t.worker.Log.Warn(warnings.StepResultAfterShutdown, "a step has returned a result after the worker's shutdown interrupted it, so it counts as complete; "+
-			"a step that stops early must fail with the cancellation error", "run", t.run.ID, "step", t.Call.Name)
+func (a *attempt) warnIfShutDown() {
+	if errors.Is(context.Cause(a.ctx), ErrShutdown) {
+		a.worker.Log.Warn(warnings.StepResultAfterShutdown, "a step has returned a result after the worker's shutdown interrupted it, so it counts as complete; "+
+			"a step that stops early must fail with the cancellation error", "run", a.run.ID, "step", a.Call.Name)
 	}
 }

@@ -15,87 +15,87 @@ import (
 	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
-// withdrawTime is how long a task at a closed gate waits for the stopping worker to withdraw it.
+// withdrawTime is how long an attempt at a closed gate waits for the stopping worker to withdraw it.
 const withdrawTime = 5 * time.Second
 
-// passGate holds the task back while its worker tries to move to another host. If the worker moves, the
-// task is withdrawn like a task that waits for a slot. Call leave when the task has ended.
-func (t *attempt) passGate(gate *foreign.Gate) (leave func()) {
-	if t.Call.Once() || t.After > 0 {
+// passGate holds the attempt back while its worker tries to move to another host. If the worker moves, the
+// attempt is withdrawn like an attempt that waits for a slot. Call leave when the attempt has ended.
+func (a *attempt) passGate(gate *foreign.Gate) (leave func()) {
+	if a.Call.Once() || a.After > 0 {
 		gate.Pin()
 	}
 	if gate.Enter() {
 		return gate.Leave
 	}
-	if t.isMovable() {
-		_ = timing.Sleep(t.ctx, withdrawTime) // acquire notices the withdrawal
+	if a.isMovable() {
+		_ = timing.Sleep(a.ctx, withdrawTime) // acquire notices the withdrawal
 	}
 	return func() {}
 }
 
-// joinStarts keeps a stopping host waiting until the SDK has been sent the task's step, or the task has ended.
-func (t *attempt) joinStarts() {
-	if t.foreign != nil && t.Call.Once() && !t.attached {
-		t.foreign.Sent = t.set.foreign.Starts().Join()
+// joinStarts keeps a stopping host waiting until the SDK has been sent the attempt's step, or the attempt has ended.
+func (a *attempt) joinStarts() {
+	if a.foreign != nil && a.Call.Once() && !a.attached {
+		a.foreign.Sent = a.set.foreign.Starts().Join()
 	}
 }
 
-// hostStops returns a channel that is closed when the SDK's host prepares its stop. It returns nil unless the task is
+// hostStops returns a channel that is closed when the SDK's host prepares its stop. It returns nil unless the attempt is
 // an at-most-once step of an SDK.
-func (t *attempt) hostStops() <-chan struct{} {
-	if t.foreign == nil || !t.Call.Once() {
+func (a *attempt) hostStops() <-chan struct{} {
+	if a.foreign == nil || !a.Call.Once() {
 		return nil
 	}
-	return t.set.foreign.Starts().Finishing()
+	return a.set.foreign.Starts().Finishing()
 }
 
 // postpone records that an at-most-once step has not begun, although the history has its start. The next host then runs
 // the step, instead of failing it with ErrorUnknown. It returns when that record is committed.
-func (t *attempt) postpone() {
-	now, committed := t.worker.Clock.Now(), make(chan struct{})
-	t.set.post(func() {
-		t.leave()
-		res := &machine.Result{Seq: t.Seq, Attempt: t.Attempt, Began: now, Ended: now, Err: run.Cancellation(machine.NotUnderWay), Postponed: true}
-		t.set.owner.Driver().AddResult(res)
+func (a *attempt) postpone() {
+	now, committed := a.worker.Clock.Now(), make(chan struct{})
+	a.set.post(func() {
+		a.leave()
+		res := &machine.Result{Seq: a.Seq, Attempt: a.Attempt, Began: now, Ended: now, Err: run.Cancellation(machine.NotUnderWay), Postponed: true}
+		a.set.owner.Driver().AddResult(res)
 	})
-	t.set.afterCommit(func() { close(committed) })
+	a.set.afterCommit(func() { close(committed) })
 	select {
 	case <-committed:
-	case <-t.ctx.Done():
+	case <-a.ctx.Done():
 	}
 }
 
 // goHoldingInput starts a step's attempt whose input is stored in the SDK. It makes the SDK keep that
 // input, because the execution of the workflow's code may be dropped while the attempt waits to run.
-func (t *attempt) goHoldingInput() {
+func (a *attempt) goHoldingInput() {
 	var release func()
-	t.foreign.Ref, release = t.Call.HoldInput()
-	t.worker.goroutines.Go(func() {
+	a.foreign.Ref, release = a.Call.HoldInput()
+	a.worker.goroutines.Go(func() {
 		defer release()
-		t.execute()
+		a.execute()
 	})
 }
 
 // attemptForeign is the Go function of every step that is written in another language. It asks the SDK to
 // run one attempt.
 func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage, error) {
-	t := attemptOf(ctx)
-	a := t.foreign
-	a.Name, a.EffectID, a.Input, a.Heartbeat = t.Call.Name, EffectID(ctx), input, t.Before
-	a.Memo = t.Memo
-	a.CutOff = t.cutOffLimit()
-	a.MaxAttempts = machine.FailsAfter(&t.Call.Options.Retry, run.ErrorInvalid)
-	a.TraceParent, a.TraceState = t.trace.Parent, t.trace.State
-	if t.run.Rules >= replayrules.Lossless {
-		a.Rules = t.run.Rules
+	a := attemptOf(ctx)
+	inSDK := a.foreign
+	inSDK.Name, inSDK.EffectID, inSDK.Input, inSDK.Heartbeat = a.Call.Name, EffectID(ctx), input, a.Before
+	inSDK.Memo = a.Memo
+	inSDK.CutOff = a.cutOffLimit()
+	inSDK.MaxAttempts = machine.FailsAfter(&a.Call.Options.Retry, run.ErrorInvalid)
+	inSDK.TraceParent, inSDK.TraceState = a.trace.Parent, a.trace.State
+	if a.run.Rules >= replayrules.Lossless {
+		inSDK.Rules = a.run.Rules
 	}
-	a.Origin = t.output.origin
+	inSDK.Origin = a.output.origin
 	// The step's function cannot be told that its details are refused. So it is stopped, and the run is paused.
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	a.Why = func() string { return whyCanceled(context.Cause(ctx)) }
-	a.RefuseBeat = func(why *foreign.Error) { stop(run.RefusedResult{Err: machine.ErrorOf(why)}) }
-	a.Beat = func(details json.RawMessage) {
+	inSDK.Why = func() string { return whyCanceled(context.Cause(ctx)) }
+	inSDK.RefuseBeat = func(why *foreign.Error) { stop(run.RefusedResult{Err: machine.ErrorOf(why)}) }
+	inSDK.Beat = func(details json.RawMessage) {
 		if string(details) == "null" {
 			details = nil
 		}
@@ -103,7 +103,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 			stop(run.RefusedResult{Err: run.Final(err)})
 		}
 	}
-	r, err := t.set.foreign.Attempt(ctx, a)
+	r, err := a.set.foreign.Attempt(ctx, inSDK)
 	refused, isRefused := errors.AsType[run.RefusedResult](context.Cause(ctx))
 	switch {
 	case isRefused && (err != nil || r.Error != nil): // a step that has succeeded needs no details
@@ -114,10 +114,10 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		return nil, ctx.Err()
 	case r.Error != nil && r.CutOff:
 		return nil, run.TimeoutError(machine.TimeoutHeartbeat)
-	case r.Error != nil && r.Error.Type == run.ErrorCanceled && t.attached && anyTimeout(&t.Call.Options) != "":
+	case r.Error != nil && r.Error.Type == run.ErrorCanceled && a.attached && anyTimeout(&a.Call.Options) != "":
 		// The SDK was connected to another host process before. That host interrupted the attempt for a
 		// timeout, and was lost before it committed the failure.
-		return nil, run.TimeoutError(anyTimeout(&t.Call.Options))
+		return nil, run.TimeoutError(anyTimeout(&a.Call.Options))
 	case r.Error != nil && r.Pause:
 		return nil, run.RefusedResult{Err: machine.ErrorOf(r.Error)}
 	case r.Error != nil:
@@ -128,13 +128,13 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		}
 		return nil, failure
 	case r.HasEffects():
-		effects, err := managers.DecodeForeignEffects(r, run.SourceOf(t.run.Type))
+		effects, err := managers.DecodeForeignEffects(r, run.SourceOf(a.run.Type))
 		if err != nil {
 			return nil, machine.InvalidEffects("effects", err)
 		}
-		t.effects = effects
+		a.effects = effects
 	}
-	return run.Encode("result of step "+t.Call.Name, machine.ValueOf(r.Value))
+	return run.Encode("result of step "+a.Call.Name, machine.ValueOf(r.Value))
 }
 
 // anyTimeout guesses which timeout made an earlier host process interrupt an attempt. It returns the timeout's

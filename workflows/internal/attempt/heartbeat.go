@@ -28,8 +28,8 @@ const (
 
 // Heartbeat implements workflows.Heartbeat.
 func Heartbeat(ctx context.Context, details any) error {
-	t := attemptOf(ctx)
-	t.alive()
+	a := attemptOf(ctx)
+	a.alive()
 	if details == nil {
 		return nil
 	}
@@ -37,84 +37,84 @@ func Heartbeat(ctx context.Context, details any) error {
 	if err != nil || data == nil {
 		return err
 	}
-	if err := t.checkSent("details of a heartbeat", details, lossless.OwnType); err != nil {
+	if err := a.checkSent("details of a heartbeat", details, lossless.OwnType); err != nil {
 		return err
 	}
 	if depth := jsonvalue.Nesting(data); depth > maxHeartbeatNesting {
 		return run.Invalid("details of a heartbeat: arrays and objects nest %d levels deep, and the limit is %d", depth, maxHeartbeatNesting)
 	}
-	t.setDetails(data)
+	a.setDetails(data)
 	return nil
 }
 
 // HeartbeatDetails implements workflows.HeartbeatDetails.
 func HeartbeatDetails[T any](ctx context.Context) (details T, ok bool) {
-	t := attemptOf(ctx)
-	if t.Before == nil {
+	a := attemptOf(ctx)
+	if a.Before == nil {
 		return details, false
 	}
-	if err := machine.Decode(t.Before, &details); err != nil {
-		t.worker.Log.Warn(warnings.HeartbeatDetailsLost, "details of a heartbeat are not of the type", "run", t.run.ID, "step", t.Call.Name, "error", err)
+	if err := jsonvalue.Decode(a.Before, &details); err != nil {
+		a.worker.Log.Warn(warnings.HeartbeatDetailsLost, "details of a heartbeat are not of the type", "run", a.run.ID, "step", a.Call.Name, "error", err)
 		return *new(T), false
 	}
 	return details, true
 }
 
 // alive restarts the heartbeat timeout.
-func (t *attempt) alive() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.beat != nil && t.beat.Stop() { // Stop fails if the timeout has already expired
-		t.beat.Reset(t.Call.Options.Heartbeat)
+func (a *attempt) alive() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.beat != nil && a.beat.Stop() { // Stop fails if the timeout has already expired
+		a.beat.Reset(a.Call.Options.Heartbeat)
 	}
 }
 
 // setDetails stores a heartbeat's details, and sets a timer that records the latest details. An at-most-once step needs
 // no timer, because it has no next attempt that could read them.
-func (t *attempt) setDetails(details json.RawMessage) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.due == nil && !t.Call.Once() && string(details) != string(t.details) {
-		t.pace = max(heartbeatPace, t.pace+t.pace/heartbeatPart)
-		t.due = time.AfterFunc(t.pace, func() {
-			t.set.post(func() {
-				if t.set.bySeq[t.Seq] == t {
-					t.recordHeartbeat()
+func (a *attempt) setDetails(details json.RawMessage) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.due == nil && !a.Call.Once() && string(details) != string(a.details) {
+		a.pace = max(heartbeatPace, a.pace+a.pace/heartbeatPart)
+		a.due = time.AfterFunc(a.pace, func() {
+			a.set.post(func() {
+				if a.set.bySeq[a.Seq] == a {
+					a.recordHeartbeat()
 				}
 			})
 		})
 	}
-	t.details = details
+	a.details = details
 }
 
 // lastDetails returns the latest progress details that the step has passed to Heartbeat, or nil.
-func (t *attempt) lastDetails() json.RawMessage {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.details
+func (a *attempt) lastDetails() json.RawMessage {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.details
 }
 
 // recordHeartbeat queues any unrecorded heartbeat details for the run's next commit.
-func (t *attempt) recordHeartbeat() {
-	t.mu.Lock()
-	due := t.due
-	t.due = nil
-	t.mu.Unlock()
+func (a *attempt) recordHeartbeat() {
+	a.mu.Lock()
+	due := a.due
+	a.due = nil
+	a.mu.Unlock()
 	if due == nil {
 		return
 	}
 	due.Stop()
-	t.set.owner.Driver().AddHeartbeat(&machine.Result{
-		Seq: t.Seq, Attempt: t.Attempt, Began: t.began, Ended: t.worker.Clock.Now(), Heartbeat: t.lastDetails(), GoesOn: true,
+	a.set.owner.Driver().AddHeartbeat(&machine.Result{
+		Seq: a.Seq, Attempt: a.Attempt, Began: a.began, Ended: a.worker.Clock.Now(), Heartbeat: a.lastDetails(), GoesOn: true,
 	})
 }
 
-// stopHeartbeats stops the timer that records heartbeat details. It leaves t.due set, so that
+// stopHeartbeats stops the timer that records heartbeat details. It leaves a.due set, so that
 // recordHeartbeat can still record the details.
-func (t *attempt) stopHeartbeats() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.due != nil {
-		t.due.Stop()
+func (a *attempt) stopHeartbeats() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.due != nil {
+		a.due.Stop()
 	}
 }

@@ -16,17 +16,17 @@ import (
 
 // Output implements workflows.Output.
 func Output(ctx context.Context, item any) error {
-	t := attemptOf(ctx)
-	t.output.once.Do(func() { t.output.writer = t.startOutput() })
-	w := t.output.writer
+	a := attemptOf(ctx)
+	a.output.once.Do(func() { a.output.writer = a.startOutput() })
+	w := a.output.writer
 	if w == nil {
 		return stepoutput.ErrEnded
 	}
 	data, err := json.Marshal(item)
 	if err != nil {
-		w.Fail(run.Invalid("output of step %s: %v", t.Call.Name, err))
+		w.Fail(run.Invalid("output of step %s: %v", a.Call.Name, err))
 	} else if len(data) > stepoutput.MaxBytes {
-		w.Fail(run.TooLarge("output of step "+t.Call.Name, len(data), stepoutput.MaxBytes))
+		w.Fail(run.TooLarge("output of step "+a.Call.Name, len(data), stepoutput.MaxBytes))
 	}
 	return w.Add(ctx, data)
 }
@@ -83,16 +83,16 @@ func LocateOutputResult(of *run.Run, a *run.Advance) {
 	}
 }
 
-func (t *attempt) startOutput() *stepoutput.Writer {
+func (a *attempt) startOutput() *stepoutput.Writer {
 	// A step that is canceled may still succeed, so only the end of its function or its worker stops the writer.
-	return stepoutput.Start(t.worker.Base, t.worker.Cluster, run.OutputStream(t.run.ID), t.output.origin, t.Call.Name)
+	return stepoutput.Start(a.worker.Base, a.worker.Cluster, run.OutputStream(a.run.ID), a.output.origin, a.Call.Name)
 }
 
 // finishOutput stores the remaining output items. It then adds an output.done event to the step's effects,
 // which tells readers that this attempt's output is final.
-func (t *attempt) finishOutput() error {
-	t.output.once.Do(func() {})
-	w := t.output.writer
+func (a *attempt) finishOutput() error {
+	a.output.once.Do(func() {})
+	w := a.output.writer
 	if w == nil {
 		return nil
 	}
@@ -100,14 +100,14 @@ func (t *attempt) finishOutput() error {
 	if err != nil {
 		return err
 	}
-	t.effects.Appends = append(t.effects.Appends, managers.Append{Stream: run.OutputStream(t.run.ID), Expected: event.ExpectAny, Event: done})
+	a.effects.Appends = append(a.effects.Appends, managers.Append{Stream: run.OutputStream(a.run.ID), Expected: event.ExpectAny, Event: done})
 	return nil
 }
 
 // stopOutput drops the items that are not stored yet, and waits for the writer.
-func (t *attempt) stopOutput() {
-	t.output.once.Do(func() {})
-	if w := t.output.writer; w != nil {
+func (a *attempt) stopOutput() {
+	a.output.once.Do(func() {})
+	if w := a.output.writer; w != nil {
 		w.Close()
 	}
 }

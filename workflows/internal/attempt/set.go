@@ -48,7 +48,7 @@ type Owner interface {
 	Trace() spans.Context
 }
 
-// Set has the attempts of one run. It implements stepAttempts, which describes its methods. They belong to the
+// Set has the attempts of one run. It implements machine.Attempts, which describes its methods. They belong to the
 // run's goroutine, except IsWaiting.
 type Set struct {
 	worker  *Worker
@@ -82,8 +82,8 @@ func (s *Set) IsWaiting() bool { return s.waits.Load() > 0 }
 
 // IsMovable reports whether another worker can begin all attempts instead.
 func (s *Set) IsMovable() bool {
-	for _, t := range s.bySeq {
-		if !t.isMovable() {
+	for _, a := range s.bySeq {
+		if !a.isMovable() {
 			return false
 		}
 	}
@@ -91,13 +91,13 @@ func (s *Set) IsMovable() bool {
 }
 
 func (s *Set) Follow(step machine.DueStep) bool {
-	switch t := s.bySeq[step.Seq]; {
-	case t == nil:
-	case t.Attempt != step.Attempt:
-		t.drop() // an earlier attempt
+	switch a := s.bySeq[step.Seq]; {
+	case a == nil:
+	case a.Attempt != step.Attempt:
+		a.drop() // an earlier attempt
 	default:
 		if step.Canceled {
-			t.interrupt(step.TimedOut)
+			a.interrupt(step.TimedOut)
 		}
 		return true
 	}
@@ -115,57 +115,57 @@ func (s *Set) attach(step machine.DueStep) bool {
 	if !ok {
 		return false
 	}
-	t := s.newAttempt(step)
-	t.foreign, t.attached, t.age = inSDK, true, age
-	t.state.Store(stateBegun)
+	a := s.newAttempt(step)
+	a.foreign, a.attached, a.age = inSDK, true, age
+	a.state.Store(stateBegun)
 	if step.Canceled {
-		t.interrupt(step.TimedOut)
+		a.interrupt(step.TimedOut)
 	}
-	s.start(t)
+	s.start(a)
 	return true
 }
 
 func (s *Set) Begin(step machine.DueStep) {
-	t := s.newAttempt(step)
+	a := s.newAttempt(step)
 	if s.foreign != nil {
-		t.foreign = &foreign.Attempt{Seq: step.Seq, Number: step.Attempt}
+		a.foreign = &foreign.Attempt{Seq: step.Seq, Number: step.Attempt}
 	}
-	s.start(t)
+	s.start(a)
 }
 
 func (s *Set) newAttempt(step machine.DueStep) *attempt {
-	t := &attempt{DueStep: step, set: s, worker: s.worker, run: s.run, trace: s.owner.Trace(), returned: make(chan struct{})}
-	t.output.origin = outputOrigin(s.run, step.Seq)
-	t.ctx, t.cancel = context.WithCancelCause(s.worker.Base)
-	if t.Suspect && t.MayHaveBegun { // the attempt may have begun on a worker that then released the run
-		t.recordSuspect(machine.SuspectWaits)
+	a := &attempt{DueStep: step, set: s, worker: s.worker, run: s.run, trace: s.owner.Trace(), returned: make(chan struct{})}
+	a.output.origin = outputOrigin(s.run, step.Seq)
+	a.ctx, a.cancel = context.WithCancelCause(s.worker.Base)
+	if a.Suspect && a.MayHaveBegun { // the attempt may have begun on a worker that then released the run
+		a.recordSuspect(machine.SuspectWaits)
 	}
-	return t
+	return a
 }
 
-func (s *Set) start(t *attempt) {
-	s.bySeq[t.Seq] = t
+func (s *Set) start(a *attempt) {
+	s.bySeq[a.Seq] = a
 	s.owner.MarkActive()
-	s.holdUntilStored(t)
-	t.joinStarts()
-	if t.Call.IsRemote() {
-		t.goHoldingInput()
+	s.holdUntilStored(a)
+	a.joinStarts()
+	if a.Call.IsRemote() {
+		a.goHoldingInput()
 		return
 	}
-	s.worker.goroutines.Go(t.execute)
+	s.worker.goroutines.Go(a.execute)
 }
 
 // holdUntilStored makes a new attempt wait for the commit of the ids that the history still lacks.
-func (s *Set) holdUntilStored(t *attempt) {
+func (s *Set) holdUntilStored(a *attempt) {
 	switch {
-	case !t.Unrecorded:
-	case t.attached: // an older host has begun the step without its id
+	case !a.Unrecorded:
+	case a.attached: // an older host has begun the step without its id
 		s.owner.Driver().NeedIDs()
 	default:
 		if s.stored == nil {
 			s.stored = make(chan struct{})
 		}
-		t.idStored = s.stored
+		a.idStored = s.stored
 	}
 }
 
@@ -178,36 +178,36 @@ func (s *Set) ReleaseHeld() {
 
 // DropHeld is called before a replay, because the code may then give the numbers of the held attempts to other steps.
 func (s *Set) DropHeld() {
-	for seq, t := range s.bySeq {
-		if t.idStored != nil && t.idStored == s.stored {
+	for seq, a := range s.bySeq {
+		if a.idStored != nil && a.idStored == s.stored {
 			delete(s.bySeq, seq)
-			t.drop()
+			a.drop()
 		}
 	}
 	s.stored = nil
 }
 
 func (s *Set) DropUnless(isOpen func(seq uint64) bool) {
-	for seq, t := range s.bySeq {
+	for seq, a := range s.bySeq {
 		if !isOpen(seq) {
-			t.drop()
+			a.drop()
 		}
 	}
 }
 
 // Close drops all attempts, because the run has left the worker.
 func (s *Set) Close() {
-	for _, t := range s.bySeq {
-		t.drop()
+	for _, a := range s.bySeq {
+		a.drop()
 	}
 	s.TellCommitted()
 }
 
 func (s *Set) Withdraw() {
-	for seq, t := range s.bySeq {
-		if t.isMovable() && t.state.CompareAndSwap(stateWaits, stateWithdrawn) {
+	for seq, a := range s.bySeq {
+		if a.isMovable() && a.state.CompareAndSwap(stateWaits, stateWithdrawn) {
 			delete(s.bySeq, seq)
-			t.cancel(errGone)
+			a.cancel(errGone)
 		}
 	}
 }

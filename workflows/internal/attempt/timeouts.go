@@ -12,38 +12,38 @@ import (
 
 // limited returns the context for the step function, with the step's timeouts. When a timeout expires, the
 // attempt fails even if the function does not return.
-func (t *attempt) limited() (context.Context, func()) {
-	o := &t.Call.Options
+func (a *attempt) limited() (context.Context, func()) {
+	o := &a.Call.Options
 	if o.StartToClose <= 0 && o.ScheduleToClose <= 0 && o.Heartbeat <= 0 {
-		return t.ctx, func() {}
+		return a.ctx, func() {}
 	}
 	var releases []func()
-	ctx := t.ctx
+	ctx := a.ctx
 	limit := func(d time.Duration, which string) {
-		limited, cancel := context.WithTimeoutCause(ctx, d-t.age, run.TimeoutError(which))
+		limited, cancel := context.WithTimeoutCause(ctx, d-a.age, run.TimeoutError(which))
 		ctx, releases = limited, append(releases, cancel)
 	}
 	if o.StartToClose > 0 {
 		limit(o.StartToClose, machine.TimeoutStartToClose)
 	}
 	if o.ScheduleToClose > 0 {
-		limit(t.Asked.Add(o.ScheduleToClose).Sub(t.began), machine.TimeoutScheduleToClose)
+		limit(a.Asked.Add(o.ScheduleToClose).Sub(a.began), machine.TimeoutScheduleToClose)
 	}
 	if o.Heartbeat > 0 {
 		silent, cancel := context.WithCancelCause(ctx)
 		timer := time.AfterFunc(o.Heartbeat, func() { cancel(run.TimeoutError(machine.TimeoutHeartbeat)) })
-		t.mu.Lock()
-		t.beat = timer
-		t.mu.Unlock()
-		if limit := t.cutOffLimit(); limit > 0 {
-			go t.stopIfCutOff(silent, limit, cancel)
+		a.mu.Lock()
+		a.beat = timer
+		a.mu.Unlock()
+		if limit := a.cutOffLimit(); limit > 0 {
+			go a.stopIfCutOff(silent, limit, cancel)
 		}
 		ctx, releases = silent, append(releases, func() { timer.Stop(); cancel(nil) })
 	}
 	stop := context.AfterFunc(ctx, func() {
 		if cause := context.Cause(ctx); errors.As(cause, new(run.TimeoutError)) {
-			t.report(nil, cause)
-			t.abandon(stopTime)
+			a.report(nil, cause)
+			a.abandon(stopTime)
 		}
 	})
 	return ctx, func() {
@@ -61,20 +61,20 @@ func (t *attempt) limited() (context.Context, func()) {
 const minCutOff = 3 * run.AliveEvery
 
 // cutOffLimit returns how long the attempt may run while its worker is cut off; 0: without a limit.
-func (t *attempt) cutOffLimit() time.Duration {
-	if t.Call.Options.Heartbeat <= 0 {
+func (a *attempt) cutOffLimit() time.Duration {
+	if a.Call.Options.Heartbeat <= 0 {
 		return 0
 	}
-	return max(minCutOff, t.Call.Options.Heartbeat)
+	return max(minCutOff, a.Call.Options.Heartbeat)
 }
 
 // stopIfCutOff ends the attempt with a heartbeat timeout if the leader is silent for too long. It returns when ctx ends.
-func (t *attempt) stopIfCutOff(ctx context.Context, limit time.Duration, stop context.CancelCauseFunc) {
-	for t.worker.Session.Silence() < limit {
-		if timing.Sleep(ctx, limit-t.worker.Session.Silence()) != nil {
+func (a *attempt) stopIfCutOff(ctx context.Context, limit time.Duration, stop context.CancelCauseFunc) {
+	for a.worker.Session.Silence() < limit {
+		if timing.Sleep(ctx, limit-a.worker.Session.Silence()) != nil {
 			return
 		}
 	}
-	t.worker.Log.Logger.Warn("step is told to stop, because its worker does not reach the cluster", "run", t.run.ID, "step", t.Call.Name, "for", limit)
+	a.worker.Log.Logger.Warn("step is told to stop, because its worker does not reach the cluster", "run", a.run.ID, "step", a.Call.Name, "for", limit)
 	stop(run.TimeoutError(machine.TimeoutHeartbeat))
 }

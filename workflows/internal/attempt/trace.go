@@ -14,20 +14,20 @@ func SpanAttributes(of *run.Run, more ...slog.Attr) []slog.Attr {
 }
 
 // startSpan begins the tracing span of a step's attempt. The step's effects get this span as their trace context.
-func (t *attempt) startSpan(ctx context.Context) (context.Context, spans.Span) {
+func (a *attempt) startSpan(ctx context.Context) (context.Context, spans.Span) {
 	ctx, span := spans.Start(ctx, spans.Options{
-		Name: "step " + t.Call.Name, Kind: spans.Internal, Parent: t.trace, Root: true, Age: t.age,
-		Attributes: SpanAttributes(t.run, slog.String("edri.step.name", t.Call.Name), slog.Int(spans.Attempt, t.Attempt)),
+		Name: "step " + a.Call.Name, Kind: spans.Internal, Parent: a.trace, Root: true, Age: a.age,
+		Attributes: SpanAttributes(a.run, slog.String("edri.step.name", a.Call.Name), slog.Int(spans.Attempt, a.Attempt)),
 	})
-	t.trace = span.Context()
+	a.trace = span.Context()
 	return ctx, span
 }
 
 // endSpan ends the tracing span of a step's attempt.
-func (t *attempt) endSpan(span spans.Span, err error) {
+func (a *attempt) endSpan(span spans.Span, err error) {
 	if err == nil {
 		span.End("")
-	} else if failure := t.failure(err); failure != nil {
+	} else if failure := a.failure(err); failure != nil {
 		span.End(failure.Type)
 	} else {
 		span.End("interrupted")

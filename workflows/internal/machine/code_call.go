@@ -108,7 +108,7 @@ func (m *Machine) give(in input) {
 	m.arrivals.giving = false
 }
 
-// callCode runs the workflow's code with the inputs that machine.give has collected.
+// callCode runs the workflow's code with the inputs that Machine.give has collected.
 func (m *Machine) callCode() {
 	kept := m.call.to // the inputs are recorded even if the workflow's code cannot continue
 	ending := m.oversize.ending()
@@ -141,7 +141,7 @@ func (m *Machine) callCode() {
 	}
 }
 
-// giveLate calls the workflow's code with an input that machine.give has postponed. It reports false for an
+// giveLate calls the workflow's code with an input that Machine.give has postponed. It reports false for an
 // update that was not validated, because the code cannot continue.
 func (m *Machine) giveLate(l late) bool {
 	isNew := l.kind == run.KindUpdate && l.record >= 0

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // Options are the optional settings of a workflow. The zero Options are the defaults.
@@ -100,7 +101,7 @@ func NewDefinition[In, Out any](name string, version uint32, code func(Context, 
 	d.Options.declareKey()
 	d.call = func(ctx Context, input json.RawMessage) (json.RawMessage, error) {
 		var in In
-		if err := Decode(input, &in); err != nil {
+		if err := jsonvalue.Decode(input, &in); err != nil {
 			return nil, ctx.s.m.values.cannotDecode(foreign.OfOther, "input of workflow "+name, err)
 		}
 		out, err := code(ctx, in)

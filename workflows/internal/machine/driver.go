@@ -36,7 +36,7 @@ type Driver struct {
 	sure  int       // number of step results before which no signal can be missing; see Confirm
 
 	insist      bool // the cluster has once refused to end the run, because unread inputs were waiting
-	ahead       int  // number of signals already sent to the next run; see driver_carry_signals.go
+	ahead       int  // number of signals already sent to the next run; see sendAhead
 	endedBefore bool // the code ended in the replay
 	idsDue      bool // the hashes of new effect ids must be committed now, even if there is nothing else to commit
 	// The number and size of the signals that the workflow's code had not received at the run's last commit.
@@ -47,9 +47,9 @@ type Driver struct {
 	draining    bool // the run is leaving this worker: start no step that another worker could start
 	announced   bool // the start of a step is committed, but the step has not begun yet
 
-	// panicTrial is the outcome of the dry runs since the last commit; see machine_panic_dry_run.go.
+	// panicTrial is the outcome of the dry runs since the last commit; see panic_dry_run.go.
 	panicTrial panicTrial
-	// caughtOversize is true if a dry run (see machine_oversize.go) has shown that the run does not end because of an
+	// caughtOversize is true if a dry run (see oversize.go) has shown that the run does not end because of an
 	// oversized step result. The worker then skips that check until the next commit.
 	caughtOversize bool
 }

@@ -21,7 +21,7 @@ func (d *Driver) nextIsEntry() bool {
 }
 
 // nextOvertakesUpdate reports whether the code would get the next inbox entry before an earlier update of this call.
-// machine.give postpones updates, so such an entry needs a call of its own.
+// Machine.give postpones updates, so such an entry needs a call of its own.
 func (d *Driver) nextOvertakesUpdate() bool {
 	if !d.nextIsEntry() || !slices.ContainsFunc(d.m.call.late, func(l late) bool { return l.kind == run.KindUpdate }) {
 		return false

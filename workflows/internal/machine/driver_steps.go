@@ -1,10 +1,13 @@
 package machine
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
 
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
@@ -60,7 +63,7 @@ type DueStep struct {
 	// FirstBegan is when the attempt's first call began. It is zero unless the attempt is repeated after a conflict.
 	FirstBegan time.Time
 
-	// These fields say whether the step may have crashed earlier workers; see task_crash_suspects.go.
+	// These fields say whether the step may have crashed earlier workers; see step_suspects.go.
 	Losses                        int
 	Suspect, Blamed, MayHaveBegun bool
 }
@@ -142,8 +145,8 @@ type Result struct {
 	Suspect      string           // set if the step may have crashed a worker; see StepRecord.Suspect
 	Foreign      *foreign.Attempt // the SDK's attempt that has ended, or nil
 
-	// These fields belong to task_conflict.go.
-	FirstBegan time.Time // as in dueStep
+	// These fields belong to driver_steps.go.
+	FirstBegan time.Time // as in DueStep
 	conflicted bool      // another writer has changed a decider's stream before the commit
 	repeated   bool      // a repeat of the attempt has replaced this result
 }
@@ -162,4 +165,44 @@ func HasEffects(e *managers.Effects) bool { return e.Len() > 0 }
 func (d *Driver) PostponesSteps() bool {
 	isPostponed := func(res *Result) bool { return res != nil && res.Postponed }
 	return slices.ContainsFunc(d.results, isPostponed) || slices.ContainsFunc(d.batch, func(p pending) bool { return isPostponed(p.result) })
+}
+
+// If another writer changes a decider's stream before a step's commit, the worker repeats the step's attempt. The
+// history has no record of that, so the attempt keeps its number, and replays do not depend on it.
+
+// maxConflictTime limits the repeats of a step without a timeout, which may conflict with its own writes for ever.
+const maxConflictTime = 5 * time.Minute
+
+// isDecidersConflict reports whether the cluster has refused an event of a decider, because its stream has changed.
+func isDecidersConflict(appends []managers.Append, err *event.Error) bool {
+	return err.Code == event.CodeRevisionConflict && slices.ContainsFunc(appends, func(a managers.Append) bool {
+		_, isDecided := a.Event.Extensions[event.AttrDecided]
+		return isDecided && a.Stream == err.Stream && a.Expected == err.Expected
+	})
+}
+
+// repeatAfterConflict runs a step's attempt again if its result has met a decider's conflict. It returns false if the
+// result is to be recorded.
+func (d *Driver) repeatAfterConflict(o *Op, res *Result) bool {
+	if res.repeated { // a refused commit has brought the result back
+		return true
+	}
+	if !res.conflicted || o.step.Once() || o.canceled {
+		return false
+	}
+	options := &o.step.Options
+	since := cmp.Or(res.FirstBegan, res.Began)
+	limit := cmp.Or(options.StartToClose, maxConflictTime)
+	if options.ScheduleToClose > 0 {
+		limit = min(limit, o.asked.Add(options.ScheduleToClose).Sub(since))
+	}
+	pause := timing.AfterConflict(d.clock.Now().Sub(since), limit)
+	if pause == 0 {
+		return false
+	}
+	res.repeated = true
+	if !d.draining { // otherwise the next worker runs the step
+		d.repeat(o, res, pause, since)
+	}
+	return true
 }

@@ -81,7 +81,7 @@ func (m *Machine) stopBranches() {
 // awaitBranches waits until cond returns true and the run's other coroutines have seen all inputs.
 //
 // The second condition matters if a timer and a later result arrived together. The result's operation has then
-// ended, but the coroutine that waits for it has not been woken yet (see machine_arrival_order.go).
+// ended, but the coroutine that waits for it has not been woken yet (see arrival_order.go).
 func (b *branches) awaitBranches(cond func() bool) {
 	b.whenAllWait(cond)
 	unheard := max(b.arrivals.resolved, b.root.phase) > b.arrivals.reached

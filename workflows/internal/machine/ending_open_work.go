@@ -10,7 +10,7 @@ import (
 )
 
 // Every ending settles the run's open work: its steps, requests and children (ADR 130). A function that succeeds waits
-// for that work, for at most the grace period. A function that fails cancels it (machine_branches.go).
+// for that work, for at most the grace period. A function that fails cancels it (ending_branches.go).
 //
 // The SDKs of other languages wait by themselves, since only they know which operations have lost a race. They share
 // the grace period's timer, and its report, through the command "grace".

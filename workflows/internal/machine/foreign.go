@@ -29,7 +29,7 @@ const refusalBytes = 1 << 10
 // API. It is never modified.
 var foreignCaller coroutine
 
-// foreignCode connects a run's state in Go (type machine) to the workflow's code in an SDK for another language.
+// foreignCode connects a run's state in Go (type Machine) to the workflow's code in an SDK for another language.
 // Each execution of that code in the SDK is called a copy. Only the machine's goroutine uses a foreignCode.
 type foreignCode struct {
 	m     *Machine

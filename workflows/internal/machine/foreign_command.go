@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/run/errortext"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // The method do executes an SDK's command through the Go API. The flag says whether the command answers replayed
@@ -152,8 +153,8 @@ func decodeOption(what string, data json.RawMessage, into any) error {
 	if len(data) > 2*run.MaxAttributes {
 		return run.TooLarge(what, len(data), 2*run.MaxAttributes)
 	}
-	if err := Decode(data, into); err != nil {
-		return Undecodable(what, err)
+	if err := jsonvalue.Decode(data, into); err != nil {
+		return jsonvalue.Undecodable(what, err)
 	}
 	return nil
 }
@@ -268,7 +269,7 @@ func (c *foreignCode) version(do *foreign.Command, replay bool) {
 func marksOf(records []recorded) (marks map[string]int) {
 	for _, r := range records {
 		var v run.VersionRecord
-		if r.kind == run.KindVersionMarked && Decode(r.data, &v) == nil {
+		if r.kind == run.KindVersionMarked && jsonvalue.Decode(r.data, &v) == nil {
 			if marks == nil {
 				marks = map[string]int{}
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // guesses speeds up the replay of a workflow in another language. It predicts from the history which messages the
@@ -158,7 +159,7 @@ func (g *guesses) prepare(r recorded, records []recorded) input {
 		return in
 	case run.KindStepCompleted, run.KindStepFailed, run.KindStepResolved:
 		var step run.StepRecord
-		if Decode(r.data, &step) != nil || step.RetryIn != "" || step.Blocks || step.Seq == 0 {
+		if jsonvalue.Decode(r.data, &step) != nil || step.RetryIn != "" || step.Blocks || step.Seq == 0 {
 			return silent
 		}
 		if r.kind != run.KindStepResolved {

@@ -34,7 +34,7 @@ const (
 
 var errWrongGuess = errors.New("a turn differs from its guess")
 
-// replay implements machine.replayAll for a workflow in another language. It may have to start again, and
+// replay implements Replay for a workflow in another language. It may have to start again, and
 // then replaces all state in c.m, including c.m.code.
 func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.Time) error {
 	m := c.m

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // Await implements workflows.Await.
@@ -53,12 +54,12 @@ func Wait[T any](ctx Context, o *Op) (T, error) {
 	if o.value != nil {
 		return o.value.(T), nil
 	}
-	if err := Decode(o.result, &result); err != nil {
+	if err := jsonvalue.Decode(o.result, &result); err != nil {
 		o.m.co.leaveIfAbandoned()
 		// The result comes from the history, but no code has read it before. An earlier deploy may have
 		// written it with another type, so pause the run.
 		if o.replayed && o.m.call.live && o.m.rules.hashed() && !co.readOnly {
-			o.m.outcome.pauseByValue(Undecodable("result of "+o.name, err).Message)
+			o.m.outcome.pauseByValue(jsonvalue.Undecodable("result of "+o.name, err).Message)
 		}
 		return result, o.m.values.cannotDecode(foreign.OfOther, "result of "+o.name, err)
 	}

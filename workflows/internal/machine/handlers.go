@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // handlers has the handlers of a run's queries and updates.
@@ -48,8 +49,8 @@ func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, er
 	}
 	m.handlers.queries[name] = func(input json.RawMessage) (json.RawMessage, error) {
 		var in In
-		if err := Decode(input, &in); err != nil {
-			return nil, Undecodable("input of query "+name, err)
+		if err := jsonvalue.Decode(input, &in); err != nil {
+			return nil, jsonvalue.Undecodable("input of query "+name, err)
 		}
 		out, err := handle(in)
 		if err != nil {
@@ -67,7 +68,7 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 		m.handlers.updates = make(map[string]updateHandler)
 	}
 	read := func(input json.RawMessage) (in In, err error) {
-		if err := Decode(input, &in); err != nil {
+		if err := jsonvalue.Decode(input, &in); err != nil {
 			return in, m.values.cannotDecode(foreign.OfUpdate, "input of update "+name, err)
 		}
 		return in, nil

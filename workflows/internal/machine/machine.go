@@ -218,7 +218,7 @@ func (m *Machine) checkStrayGoroutine() {
 	m.outcome.halt = &Fault{reason: ReasonPanic, details: newStackDetails(text, *stack), err: &run.Error{Type: run.ErrorPanic, Message: text}}
 }
 
-// enterChanging is like machine.enter, for API functions that change the run or wait. It panics in a query
+// enterChanging is like Machine.enter, for API functions that change the run or wait. It panics in a query
 // handler or in the validator of an update.
 func (m *Machine) enterChanging() *coroutine {
 	co := m.enter()

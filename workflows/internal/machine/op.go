@@ -2,6 +2,8 @@ package machine
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -30,8 +32,8 @@ const (
 //	request  asked (sent) ─▶ done, or backoff as above and sent again
 //	others   asked ─▶ done
 //
-// If a run has too many steps in progress, further steps start in the state opQueued; see machine_step_limit.go. A step
-// with a Queue waits for a permit before each attempt; see machine_permits.go.
+// If a run has too many steps in progress, further steps start in the state opQueued; see stepLimit. A step
+// with a Queue waits for a permit before each attempt; see step_permits.go.
 type Op struct {
 	m     *Machine
 	scope *scope
@@ -194,4 +196,52 @@ func (o *Op) leaveAsked(state opState) {
 func (o *Op) block(why *run.Error) {
 	o.blockedBy = why
 	o.leaveAsked(opBlocked)
+}
+
+// opTable has the operations that the workflow's code has asked for.
+type opTable struct {
+	open map[uint64]*Op // the operations that are not done, by sequence number
+	last uint64         // the number of the latest operation
+}
+
+func (t *opTable) nextSeq() uint64 {
+	t.last++
+	return t.last
+}
+
+func (t *opTable) hasOp(f func(*Op) bool) bool {
+	for _, o := range t.open {
+		if f(o) {
+			return true
+		}
+	}
+	return false
+}
+
+// openSteps returns the steps that have no result yet, ordered by sequence number.
+func (t *opTable) openSteps() []*Op {
+	var found []*Op
+	for _, seq := range slices.Sorted(maps.Keys(t.open)) {
+		if o := t.open[seq]; o.kind == opStep {
+			found = append(found, o)
+		}
+	}
+	return found
+}
+
+func (t *opTable) hasWorkAfter(seq uint64) bool {
+	for _, o := range t.open {
+		if o.seq > seq && o.kind != opTimer {
+			return true
+		}
+	}
+	return false
+}
+
+// lacksStep reports whether the given inputs have the result of a step for which the workflow's code has not asked yet.
+func (t *opTable) lacksStep(inputs []recorded) bool {
+	return slices.ContainsFunc(inputs, func(r recorded) bool {
+		isResult := r.kind == run.KindStepCompleted || r.kind == run.KindStepFailed || r.kind == run.KindStepHeartbeat || r.kind == run.KindStepResolved
+		return isResult && identityOf(r.data).Seq > t.last
+	})
 }

@@ -25,7 +25,7 @@ import (
 // An SDK reports the function's error only after the compensations. So the worker makes a dry run: it lets the
 // workflow's code run to its end while all operations fail at once. Then it discards the state of that execution.
 
-// maxDryTurns limits the rounds of machine.runDry, which fails all operations until the workflow's code
+// maxDryTurns limits the rounds of Machine.runDry, which fails all operations until the workflow's code
 // ends. The limit is needed because cleanup code may retry for ever.
 const maxDryTurns = 5000
 
@@ -227,7 +227,7 @@ func (r *oversizedResult) advice() string {
 }
 
 // callWatched runs the workflow's code, and checks whether it fails because a result was too large to
-// record. It skips the check if machine.runDry has already ruled that out.
+// record. It skips the check if Machine.runDry has already ruled that out.
 func (d *Driver) callWatched() {
 	d.m.oversize.watched = !d.caughtOversize
 	d.m.unwinding.trial = d.panicTrial
@@ -238,7 +238,7 @@ func (d *Driver) callWatched() {
 }
 
 // callsAgain reports whether the state of the run's code is no longer usable.
-// This happens after a dry run (machine.runDry), or if a step's oversized result must pause the run. After a
+// This happens after a dry run (Machine.runDry), or if a step's oversized result must pause the run. After a
 // replay, the code gets the same inputs again.
 func (d *Driver) callsAgain() bool {
 	if d.m.unwinding.spent {

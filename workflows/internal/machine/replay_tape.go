@@ -120,7 +120,7 @@ func (t *tape) clear() {
 // Replay replays a history, after which the workflow's code can get new inputs. The code sees the given time for
 // inputs that it has not handled before.
 //
-// replayAll returns an error only if the history cannot be read. If the code differs from the history, it sets
+// Replay returns an error only if the history cannot be read. If the code differs from the history, it sets
 // m.outcome.halt.
 func (m *Machine) Replay(history iter.Seq2[event.Recorded, error], now time.Time) error {
 	replay := m.replayHistory

@@ -10,7 +10,7 @@ import (
 
 // Every new run begins with replayrules.Newest. A run of an earlier release keeps the rules with which it began, because
 // they give its history its meaning. Only workflow code follows these rules. Steps follow them in three things: their
-// effect ids, their tolerance of lossy values (values_stored.go), and the ids of their delayed events.
+// effect ids, their tolerance of lossy values (jsonvalue.LossRules), and the ids of their delayed events.
 
 // rules is the version of the replay algorithm that a run follows; see package replayrules.
 type rules struct {

@@ -121,6 +121,6 @@ func (s *stepStates) applyPermit(in input, a answered) {
 // isStale reports whether a queue's new permit to run a step has expired before the worker could use it.
 func (k *clock) isStale(in input) bool {
 	var a answered
-	_ = json.Unmarshal(in.data, &a) // machine.apply reports invalid data later
+	_ = json.Unmarshal(in.data, &a) // Machine.apply reports invalid data later
 	return a.ValidMs != 0 && k.call.at.Sub(in.time) > time.Duration(a.ValidMs)*time.Millisecond
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 )
 
 // An operator may set the result or the error of a stuck step. The cluster sends that value to the run as an input,
@@ -104,8 +105,8 @@ func (m *Machine) Respond(name string, input json.RawMessage) (json.RawMessage, 
 		return m.handlers.query(name, input)
 	}
 	var q openStepsQuery
-	if err := Decode(input, &q); err != nil {
-		return nil, Undecodable("input of query "+name, err)
+	if err := jsonvalue.Decode(input, &q); err != nil {
+		return nil, jsonvalue.Undecodable("input of query "+name, err)
 	}
 	answer := openSteps{Steps: []openStep{}}
 	for _, o := range m.ops.openSteps() {

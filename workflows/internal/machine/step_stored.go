@@ -33,7 +33,7 @@ func (s *stepStates) followUnrecordedStart(o *Op) {
 	if !o.step.Once() || !o.step.inheritsAttempts() || s.replay.recorded(run.KindStepStarted, o.seq) {
 		return
 	}
-	// A recorded hash proves nothing, because a stopping worker records it before the start; see live.recordable.
+	// A recorded hash proves nothing, because a stopping worker records it before the start; see Driver.recordable.
 	rested := s.call.replays != 0 && s.replay.rests && s.rules.version() >= replayrules.Defaults07
 	if s.replay.expects() || rested || s.mayRollBack() {
 		o.dropInheritedAttempts()

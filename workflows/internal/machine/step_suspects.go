@@ -12,7 +12,7 @@ import (
 
 // A step may crash its worker, and all other steps on that worker are lost with it. A step becomes a suspect if it
 // has lost its worker twice in a row, or has lost one worker and has only one attempt left. Suspects run one at a
-// time (task_crash_gate.go). Before a suspect starts, it records which other steps are running. If the worker is lost
+// time (workflows/internal/attempt/crash_gate.go). Before a suspect starts, it records which other steps are running. If the worker is lost
 // again, the next worker decides from that record:
 //
 //	the suspect                      the loss

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/internal/format/changes"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/run/errortext"
+	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
@@ -33,7 +34,7 @@ type trial struct {
 func (p *Replayer) answerTrial(def *machine.Definition, of run.Run, input json.RawMessage) (json.RawMessage, *run.Error) {
 	var t trial
 	if err := json.Unmarshal(input, &t); err != nil {
-		return nil, machine.Undecodable("input of a trial", err)
+		return nil, jsonvalue.Undecodable("input of a trial", err)
 	}
 	var failed error
 	first := sort.Search(len(t.Doubtful), func(i int) bool {
@@ -54,7 +55,7 @@ func (p *Replayer) answerTrial(def *machine.Definition, of run.Run, input json.R
 func (p *Replayer) answerRepair(def *machine.Definition, of run.Run, q *run.Query) (json.RawMessage, *run.Error) {
 	var r changes.Repair
 	if err := json.Unmarshal(q.Input, &r); err != nil {
-		return nil, machine.Undecodable("input of a repair's replay", err)
+		return nil, jsonvalue.Undecodable("input of a repair's replay", err)
 	}
 	if r.Cut == 0 {
 		for _, e := range q.Entries {

@@ -40,7 +40,7 @@ func (p *Replayer) Load(def *machine.Definition, of *run.Run, history iter.Seq2[
 	return m, nil
 }
 
-// loadRepairs finds the events for machine.readRepairs. Each of them starts a new range of Run.History, so loadRepairs
+// loadRepairs finds the events for Machine.ReadRepairs. Each of them starts a new range of Run.History, so loadRepairs
 // reads only the first event of each later range.
 func (p *Replayer) loadRepairs(m *machine.Machine, of *run.Run) error {
 	if len(of.History) < 2 {

@@ -15,7 +15,7 @@ func (r *heldRun) resend() {
 		return
 	}
 	r.updateLoad()
-	r.h.send(run.Reply{Advance: r.sent})
+	r.session.send(run.Reply{Advance: r.sent})
 }
 
 // advanced handles the leader's answer to a commit of the run's progress.
@@ -27,11 +27,11 @@ func (r *heldRun) advanced(a *run.Advanced) {
 		r.refused(a.Err)
 		return
 	}
-	r.h.stats.advances.Add(1)
+	r.session.stats.advances.Add(1)
 	sent := r.sent
 	r.driver.Committed(sent)
 	r.clearAdvance()
-	r.run.Advance, r.replayDue = sent.Advance, r.h.alwaysReplays
+	r.run.Advance, r.replayDue = sent.Advance, r.session.alwaysReplays
 	r.committed.Store(sent.Advance)
 	r.extend(sent, a.Revision)
 	for _, record := range sent.Records {
@@ -40,7 +40,7 @@ func (r *heldRun) advanced(a *run.Advanced) {
 		}
 		if await, ok := record.Do.(run.AwaitEvent); ok && await.Filter != nil {
 			for _, warning := range await.Filter.Warnings() {
-				r.h.cfg.Log.Warn(warnings.DoubtfulWait, "run may wait for an event that never comes", "run", r.run.ID, "workflow", r.run.Type, "type", await.Type, "warning", warning)
+				r.session.cfg.Log.Warn(warnings.DoubtfulWait, "run may wait for an event that never comes", "run", r.run.ID, "workflow", r.run.Type, "type", await.Type, "warning", warning)
 			}
 		}
 	}
@@ -66,17 +66,17 @@ func (r *heldRun) logBlock(b *run.Block) {
 	if m := r.driver.Machine(); m != nil && m.Status().Fault != nil {
 		if d := m.Status().Fault.Divergence(); d != nil && run.Question(d) != nil {
 			// The worker does not know whether the cluster had an answer.
-			r.h.cfg.Log.Logger.Warn("the code has changed an unfinished call, so the run is paused unless an answer covers the change",
+			r.session.cfg.Log.Logger.Warn("the code has changed an unfinished call, so the run is paused unless an answer covers the change",
 				"run", r.run.ID, "workflow", r.run.Type, "recorded", d.Recorded, "asked", d.Asked, "remedy", d.Remedy)
 			return
 		}
 	}
-	r.h.stats.blocked.Add(1)
+	r.session.stats.blocked.Add(1)
 	reason := b.Reason
 	if reason == machine.ReasonPanic && r.def.Worker != nil {
 		reason = "exception" // only Go has panics
 	}
-	r.h.cfg.Log.Logger.Error("run is blocked", "run", r.run.ID, "workflow", r.run.Type, "reason", reason, "details", string(b.Details))
+	r.session.cfg.Log.Logger.Error("run is blocked", "run", r.run.ID, "workflow", r.run.Type, "reason", reason, "details", string(b.Details))
 }
 
 // clearAdvance forgets the run's pending commit, whether the commit has succeeded or not.
@@ -113,10 +113,10 @@ func (r *heldRun) refused(err *event.Error) {
 		code == event.CodeOverloaded, code == event.CodeDeadlineExceeded, code == event.CodeNoSpace:
 		r.later(timing.Jitter(r.pauses.Next()), r.resend)
 	case (code == event.CodeRunEnded || code == event.CodeNotFound) && own:
-		r.h.cfg.Log.Logger.Info("run has ended without its code", "run", r.run.ID)
+		r.session.cfg.Log.Logger.Info("run has ended without its code", "run", r.run.ID)
 		r.release("it has ended")
 	case code == event.CodeRevisionConflict && own:
-		r.h.cfg.Log.Logger.Info("run is another worker's", "run", r.run.ID)
+		r.session.cfg.Log.Logger.Info("run is another worker's", "run", r.run.ID)
 		r.release("another worker's advance came first") // release it, because that worker may be gone by now
 	case code == event.CodeCheckFailed && own && r.sent.Strict:
 		r.askAndRedo()
@@ -126,7 +126,7 @@ func (r *heldRun) refused(err *event.Error) {
 		r.driver.RedoWithoutEffects(err)
 		r.clearAdvance()
 	case r.sent.Block != nil && len(r.sent.Records) == 0:
-		r.h.cfg.Log.Logger.Error("run cannot be blocked", "run", r.run.ID, "error", err)
+		r.session.cfg.Log.Logger.Error("run cannot be blocked", "run", r.run.ID, "error", err)
 		r.later(longestRetry, r.resend)
 	default:
 		r.clearAdvance()

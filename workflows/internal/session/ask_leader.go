@@ -29,7 +29,7 @@ func (r *heldRun) asksFirst() bool {
 func (r *heldRun) ask() {
 	r.asking = true
 	_, r.asked = r.driver.Queued()
-	r.h.send(run.Reply{Ask: &run.Ask{Number: r.run.Number}})
+	r.session.send(run.Reply{Ask: &run.Ask{Number: r.run.Number}})
 }
 
 // mayBeTruncated reports whether the leader may have sent only some of a newly assigned run's waiting inputs,
@@ -42,7 +42,7 @@ func mayBeTruncated(entries []run.Entry) bool {
 	return len(entries) >= 1000 || bytes >= 512<<10
 }
 
-// answered is called when the leader has answered the request for new inputs (live.ask). The worker now has all
+// answered is called when the leader has answered the request for new inputs (heldRun.ask). The worker now has all
 // inputs that had arrived for the run before that request.
 func (r *heldRun) answered() {
 	if r.asking {

@@ -15,11 +15,11 @@ type contact struct {
 }
 
 // heard notes that a message has arrived in a session.
-func (c *contact) heard(s run.Session) {
+func (c *contact) heard(conn run.Session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last = time.Now()
-	_, c.near = s.(nearby)
+	_, c.near = conn.(nearby)
 }
 
 func (c *contact) silence() time.Duration {
@@ -32,4 +32,4 @@ func (c *contact) silence() time.Duration {
 }
 
 // Silence returns how long the worker has not heard the leader.
-func (h *session) Silence() time.Duration { return h.contact.silence() }
+func (s *session) Silence() time.Duration { return s.contact.silence() }

@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
-// The type live is a run in a worker's memory. Other goroutines post functions to its mailbox. One goroutine at a
+// heldRun is a run in a worker's memory. Other goroutines post functions to its mailbox. One goroutine at a
 // time executes these functions and then advances the run. That goroutine owns all fields except the mailbox.
 //
 //	posted ─▶ queues ─▶ feed the machine ─▶ advance, sent ─▶ committed ─▶ begin steps
@@ -27,7 +27,7 @@ import (
 // An advance is one commit of the run's progress. While it is being committed, the workflow's code gets no
 // inputs. So that advance is the only uncommitted state.
 type heldRun struct {
-	h         *session
+	session   *session
 	def       *machine.Definition
 	foreign   foreign.Run   // tracks the step attempts in an SDK; nil for Go code
 	committed atomic.Uint64 // a copy of run.Advance that other goroutines may read
@@ -37,7 +37,7 @@ type heldRun struct {
 	active bool // a goroutine is processing the mailbox
 	gone   bool // the run has left this worker, and the mailbox is closed
 
-	place *list.Element // the run's element in host.idle, or nil; guarded by host.mu
+	place *list.Element // the run's element in session.idle, or nil; guarded by session.mu
 
 	run    run.Run          // id, number, type and version never change
 	events []event.Recorded // the start of the history, which the leader sent with the run
@@ -46,7 +46,7 @@ type heldRun struct {
 	attempts attempt.Set
 	next     uint64 // the number of the next input from the cluster
 
-	steps int       // number of steps that the run adds to the worker's load; see host_load.go
+	steps int       // number of steps that the run adds to the worker's load; see load.go
 	trace *runTrace // nil if the run has no trace and the worker records no spans
 
 	sent    *run.Advance
@@ -55,17 +55,17 @@ type heldRun struct {
 	waiting bool           // the worker waits for the unread inputs that prevented the run's end
 
 	// Before the workflow's code gets a step's result, the worker may ask the leader for missed signals; see
-	// live_ask_leader.go.
+	// ask_leader.go.
 	asking       bool // the answer is outstanding
 	asked        int  // number of step results that wait for the answer
 	missedSignal bool // the worker has missed a signal of this run before
 
-	withheld bool // the pending commit is never sent; see live.beginStarts
+	withheld bool // the pending commit is never sent; see heldRun.beginStarts
 	evicted  bool
-	admitted bool // live.fits has already checked the run's memory
+	admitted bool // heldRun.fits has already checked the run's memory
 	// starting ends the run's count among the open starts of the SDK's host. It is nil unless the run is counted.
 	starting func()
-	// replayDue tells a worker with host.alwaysReplays to replay the run now. It is set only after a commit. Until
+	// replayDue tells a worker with session.alwaysReplays to replay the run now. It is set only after a commit. Until
 	// then, the history may lack the call of the workflow's code that started the running steps.
 	replayDue bool
 }
@@ -74,29 +74,29 @@ type heldRun struct {
 // before that, the second callback runs instead.
 type mail struct{ do, gone func() }
 
-func newHeldRun(h *session, def *machine.Definition, a *run.Assign) *heldRun {
-	r := &heldRun{h: h, def: def, run: a.Run, steps: 1}
+func newHeldRun(s *session, def *machine.Definition, a *run.Assign) *heldRun {
+	r := &heldRun{session: s, def: def, run: a.Run, steps: 1}
 	r.pauses = timing.Backoff{First: firstRetry, Max: longestRetry}
 	r.run.Rules = a.Run.ReplayRules()
 	if def.Worker != nil {
 		r.foreign = def.Worker.Hold(a.Run.Number, a.Run.ID, def.Name, def.Version)
 	}
-	r.attempts = attempt.NewSet(&h.steps, r, &r.run, r.foreign)
-	r.driver = machine.NewDriver(def, &r.run, &r.attempts, &h.clock, h.cfg.Log)
+	r.attempts = attempt.NewSet(&s.steps, r, &r.run, r.foreign)
+	r.driver = machine.NewDriver(def, &r.run, &r.attempts, &s.clock, s.cfg.Log)
 	return r
 }
 
-// Driver implements attemptOwner.
+// Driver implements attempt.Owner.
 func (r *heldRun) Driver() *machine.Driver { return &r.driver }
 
-// MarkActive implements attemptOwner.
-func (r *heldRun) MarkActive() { r.h.markActive(r) }
+// MarkActive implements attempt.Owner.
+func (r *heldRun) MarkActive() { r.session.markActive(r) }
 
 // post queues f for the run's goroutine, which calls f and then lets the run continue. It reports false if
 // the run has left the worker. If the run leaves while f is queued, f is not called.
 func (r *heldRun) post(f func()) bool { return r.PostOr(f, nil) }
 
-// PostOr is like live.post, for work that must not be lost. If the run leaves the worker while f is queued, the
+// PostOr is like heldRun.post, for work that must not be lost. If the run leaves the worker while f is queued, the
 // second callback is called instead.
 func (r *heldRun) PostOr(f, gone func()) bool {
 	r.mu.Lock()
@@ -107,7 +107,7 @@ func (r *heldRun) PostOr(f, gone func()) bool {
 	r.box = append(r.box, mail{f, gone})
 	if !r.active {
 		r.active = true
-		r.h.turns.Start(r.turn)
+		r.session.turns.Start(r.turn)
 	}
 	return true
 }
@@ -134,7 +134,7 @@ func (r *heldRun) turn() {
 		}
 		r.goOn()
 		r.updateLoad()
-		r.h.TellLoad()
+		r.session.TellLoad()
 	}
 }
 
@@ -178,10 +178,10 @@ func (r *heldRun) goOn() {
 		}
 		switch atRest := r.attempts.Len() == 0; {
 		case code.Underway == 0 && !r.driver.IsDraining() && !r.evicted:
-			r.h.markIdle(r)
+			r.session.markIdle(r)
 		// If uncommitted records are left, the next case releases the run explicitly. Otherwise the step
 		// would lose an attempt if this worker died.
-		case atRest && r.h.isClosing() && !code.HasRecords:
+		case atRest && r.session.isClosing() && !code.HasRecords:
 			r.drop()
 		case atRest && (r.driver.IsDraining() || r.evicted && code.Underway == 0):
 			r.release("at rest")
@@ -195,10 +195,10 @@ func (r *heldRun) goOn() {
 	}
 }
 
-func (h *session) isClosing() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.closing
+func (s *session) isClosing() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.closing
 }
 
 // assigned initializes the run from the leader's assignment.
@@ -207,7 +207,7 @@ func (r *heldRun) assigned(a *run.Assign) {
 	r.committed.Store(a.Run.Advance)
 	r.next = a.Run.Entry + 1
 	r.take(a.Entries)
-	if r.h.isClosing() {
+	if r.session.isClosing() {
 		r.driver.Drain()
 	}
 	if r.run.Rules >= replayrules.AllInputs && mayBeTruncated(a.Entries) {
@@ -223,22 +223,21 @@ func (r *heldRun) assignedAgain(a *run.Assign) {
 		// another one has advanced the run.
 		r.take(a.Entries)
 	default:
-		h := r.h
 		r.drop()
-		h.assign(a)
+		r.session.assign(a)
 	}
 }
 
 // take queues the run's new inputs from the leader, and skips duplicates. If their numbers have a gap, it returns
 // the run to the leader.
 func (r *heldRun) take(entries []run.Entry) {
-	r.h.markActive(r)
+	r.session.markActive(r)
 	r.evicted = false
 	for _, e := range entries {
 		switch {
 		case e.Number < r.next:
 		case e.Number > r.next:
-			r.h.cfg.Log.Logger.Warn("entries of a run are missing", "run", r.run.ID, "have", r.next-1, "got", e.Number)
+			r.session.cfg.Log.Logger.Warn("entries of a run are missing", "run", r.run.ID, "have", r.next-1, "got", e.Number)
 			r.release("entries are missing")
 			return
 		default:
@@ -255,7 +254,7 @@ func (r *heldRun) load() bool {
 	if r.driver.Machine() != nil {
 		return true
 	}
-	m, err := r.h.replayer.Load(r.def, &r.run, r.history(), r.h.alwaysReplays, func() { r.post(func() {}) })
+	m, err := r.session.replayer.Load(r.def, &r.run, r.history(), r.session.alwaysReplays, func() { r.post(func() {}) })
 	if err != nil {
 		r.retryLater(fmt.Errorf("replay: %w", err))
 		return false
@@ -280,7 +279,7 @@ func (r *heldRun) history() iter.Seq2[event.Recorded, error] {
 		}
 	}
 	return func(yield func(event.Recorded, error) bool) {
-		for e, err := range r.h.cluster.History(r.h.base, r.run.ID, r.run.History) {
+		for e, err := range r.session.cluster.History(r.session.base, r.run.ID, r.run.History) {
 			r.learnTrace(&e.Event)
 			if !yield(e, err) {
 				return
@@ -292,7 +291,7 @@ func (r *heldRun) history() iter.Seq2[event.Recorded, error] {
 // retryLater logs err and wakes the run after a backoff, so that the run tries again.
 func (r *heldRun) retryLater(err error) {
 	wait := timing.Jitter(r.pauses.Next())
-	r.h.cfg.Log.Logger.Warn("run waits", "run", r.run.ID, "error", err, "retry_in", wait)
+	r.session.cfg.Log.Logger.Warn("run waits", "run", r.run.ID, "error", err, "retry_in", wait)
 	r.later(wait, func() {})
 }
 
@@ -305,18 +304,18 @@ func (r *heldRun) later(wait time.Duration, f func()) {
 
 // release returns the run to the leader.
 func (r *heldRun) release(why string) {
-	r.h.cfg.Log.Logger.Debug("run is released", "run", r.run.ID, "reason", why)
+	r.session.cfg.Log.Logger.Debug("run is released", "run", r.run.ID, "reason", why)
 	if r.end() {
 		// Tell the leader only after r.end, because the leader may assign the run again at once.
-		r.h.send(run.Reply{Release: &run.Release{Number: r.run.Number}})
-		r.h.giveCredit()
+		r.session.send(run.Reply{Release: &run.Release{Number: r.run.Number}})
+		r.session.giveCredit()
 	}
 }
 
 // drop removes a run that has ended or that now belongs to another worker.
 func (r *heldRun) drop() {
 	if r.end() {
-		r.h.giveCredit()
+		r.session.giveCredit()
 	}
 }
 
@@ -342,6 +341,6 @@ func (r *heldRun) end() bool {
 		r.foreign.Close()
 	}
 	r.updateLoad()
-	r.h.forget(r)
+	r.session.forget(r)
 	return true
 }

@@ -11,7 +11,7 @@ import (
 // load: the number of steps that have a slot or wait for one. Both sides count a newly assigned run as one
 // step until its code is called. If that estimate is right, the worker need not send a report.
 
-// load tracks what the leader knows about a worker's load. host.mu guards it.
+// load tracks what the leader knows about a worker's load. session.mu guards it.
 type load struct {
 	assigned uint64 // number of runs that were assigned in this session
 	told     run.Load
@@ -29,51 +29,51 @@ func (r *heldRun) updateLoad() {
 	case r.driver.Machine() != nil:
 		steps = r.driver.Machine().Status().Underway
 	}
-	r.h.wanted.Add(int64(steps - r.steps))
+	r.session.wanted.Add(int64(steps - r.steps))
 	r.steps = steps
 }
 
 // countAssigned counts a run that the leader has assigned, for the worker's load reports.
-func (h *session) countAssigned() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.load.assigned++
+func (s *session) countAssigned() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.load.assigned++
 }
 
-func (h *session) loadLocked() run.Load {
+func (s *session) loadLocked() run.Load {
 	// Also count step functions that no run waits for any more, if they still count toward Config.Steps.
-	return run.Load{Slots: h.cfg.Steps, Steps: max(int(h.wanted.Load()+h.slots.Abandoned()), h.slots.InUse()), Assigned: h.load.assigned}
+	return run.Load{Slots: s.cfg.Steps, Steps: max(int(s.wanted.Load()+s.slots.Abandoned()), s.slots.InUse()), Assigned: s.load.assigned}
 }
 
 // TellLoad reports the worker's load to the leader, if the leader's estimate is too far off.
-func (h *session) TellLoad() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.tellLoadLocked()
+func (s *session) TellLoad() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tellLoadLocked()
 }
 
-func (h *session) tellLoadLocked() {
-	if h.conn == nil {
+func (s *session) tellLoadLocked() {
+	if s.conn == nil {
 		return
 	}
-	now, told := h.loadLocked(), h.load.told
+	now, told := s.loadLocked(), s.load.told
 	if told.Slots > 0 && !now.NeedsReport(told.Steps+int(now.Assigned-told.Assigned)) {
 		return
 	}
-	h.load.told = now
-	h.conn.Send(run.Reply{Load: &now}) // send under mu, so that reports stay in order
+	s.load.told = now
+	s.conn.Send(run.Reply{Load: &now}) // send under mu, so that reports stay in order
 }
 
 // giveBack returns runs to the leader, the oldest first, if all their steps are still waiting for room on this worker.
-func (h *session) giveBack(g *run.GiveBack) {
-	h.mu.Lock()
+func (s *session) giveBack(g *run.GiveBack) {
+	s.mu.Lock()
 	var runs []*heldRun
-	for _, r := range h.runs {
+	for _, r := range s.runs {
 		if r.attempts.IsWaiting() && slices.Contains(g.Workflows, run.Workflow{Type: r.run.Type, Version: r.run.Version}) {
 			runs = append(runs, r)
 		}
 	}
-	h.mu.Unlock()
+	s.mu.Unlock()
 	slices.SortFunc(runs, func(a, b *heldRun) int { return cmp.Compare(a.run.Number, b.run.Number) })
 	releaseInOrder(runs, g.Most)
 }

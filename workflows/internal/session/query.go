@@ -9,31 +9,31 @@ import (
 )
 
 // query answers a query, from the run in memory if possible, and by a replay otherwise.
-func (h *session) query(q *run.Query) {
-	h.mu.Lock()
-	r := h.runs[q.Run.Number]
-	h.mu.Unlock()
+func (s *session) query(q *run.Query) {
+	s.mu.Lock()
+	r := s.runs[q.Run.Number]
+	s.mu.Unlock()
 	isReplay := q.Name == replayrules.TrialQuery || q.Name == replayrules.RepairQuery
-	if r != nil && !isReplay && r.PostOr(func() { r.query(q) }, func() { h.queryCopy(q) }) {
+	if r != nil && !isReplay && r.PostOr(func() { r.query(q) }, func() { s.queryCopy(q) }) {
 		return
 	}
-	h.queryCopy(q)
+	s.queryCopy(q)
 }
 
 // queryCopy answers a query from a separate replay of the run, which it then discards.
-func (h *session) queryCopy(q *run.Query) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.closing {
+func (s *session) queryCopy(q *run.Query) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closing {
 		return
 	}
-	h.turns.Start(func() {
+	s.turns.Start(func() {
 		var result json.RawMessage
 		err := &run.Error{Type: run.ErrorNotFound, Message: fmt.Sprintf("the worker has no version %d of workflow %s", q.Run.Version, q.Run.Type)}
-		if def := h.defs[run.Workflow{Type: q.Run.Type, Version: q.Run.Version}]; def != nil {
-			result, err = h.replayer.Answer(def, q)
+		if def := s.defs[run.Workflow{Type: q.Run.Type, Version: q.Run.Version}]; def != nil {
+			result, err = s.replayer.Answer(def, q)
 		}
-		h.send(run.Reply{Answer: &run.Answer{ID: q.ID, Result: result, Err: err}})
+		s.send(run.Reply{Answer: &run.Answer{ID: q.ID, Result: result, Err: err}})
 	})
 }
 
@@ -47,12 +47,12 @@ func (r *heldRun) knows(entries []run.Entry) bool {
 // Otherwise it uses a replay.
 func (r *heldRun) query(q *run.Query) {
 	if !r.driver.IsAtRest() || r.sent != nil || !r.knows(q.Entries) {
-		r.h.queryCopy(q)
+		r.session.queryCopy(q)
 		return
 	}
 	m := r.driver.Machine()
 	result, err := m.Respond(q.Name, q.Input)
-	r.h.send(run.Reply{Answer: &run.Answer{ID: q.ID, Result: result, Err: err}})
+	r.session.send(run.Reply{Answer: &run.Answer{ID: q.ID, Result: result, Err: err}})
 	if m.Status().Fault != nil {
 		r.release("a query does not give way") // do not block the run for a stuck query
 	}

@@ -47,7 +47,7 @@ func (r *heldRun) Trace() spans.Context {
 	if o.Parent.IsZero() {
 		o.Parent = t.first
 	}
-	_, t.span = spans.Start(r.h.base, o)
+	_, t.span = spans.Start(r.session.base, o)
 	if t.first.IsZero() {
 		t.first = t.span.Context()
 	}

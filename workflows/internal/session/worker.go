@@ -61,15 +61,15 @@ type stats struct{ held, replays, advances, blocked, stuck atomic.Int64 }
 // Work serves the workflows, which are sorted by ascending version, until ctx ends or a session fails permanently.
 // When it returns, the worker holds no runs.
 func (w *Worker) Work(ctx context.Context, c run.Cluster, epoch event.Epoch, defs []*machine.Definition) error {
-	hosts := w.sessions(c, epoch, defs)
-	errs := make([]error, len(hosts))
+	sessions := w.sessions(c, epoch, defs)
+	errs := make([]error, len(sessions))
 	var wg sync.WaitGroup
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	for i, h := range hosts {
-		h.alwaysReplays = checking.ReplaysEachTurn(ctx)
+	for i, s := range sessions {
+		s.alwaysReplays = checking.ReplaysEachTurn(ctx)
 		wg.Go(func() {
-			if errs[i] = h.work(ctx); errs[i] != nil {
+			if errs[i] = s.work(ctx); errs[i] != nil {
 				cancel()
 			}
 		})
@@ -81,16 +81,16 @@ func (w *Worker) Work(ctx context.Context, c run.Cluster, epoch event.Epoch, def
 // sessions distributes the workflows over several sessions, which the leader sees as separate workers.
 // Each session serves at most one version of each workflow. The first session gets the newest versions.
 func (w *Worker) sessions(c run.Cluster, epoch event.Epoch, defs []*machine.Definition) []*session {
-	var hosts []*session
+	var sessions []*session
 	nth := make(map[string]int)
 	for _, d := range slices.Backward(defs) {
 		n := nth[d.Name]
 		nth[d.Name]++
-		if n == len(hosts) {
-			hosts = append(hosts, newSession(w, c))
-			hosts[n].epoch = epoch
+		if n == len(sessions) {
+			sessions = append(sessions, newSession(w, c))
+			sessions[n].epoch = epoch
 		}
-		hosts[n].defs[run.Workflow{Type: d.Name, Version: d.Version}] = d
+		sessions[n].defs[run.Workflow{Type: d.Name, Version: d.Version}] = d
 	}
-	return hosts
+	return sessions
 }

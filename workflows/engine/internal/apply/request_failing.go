@@ -13,7 +13,7 @@ import (
 )
 
 // A request that is retried is listed among the failing steps of its run. The worker decides about the retry, and
-// describes the failure in the record of the retry's timer (workflows.TimerRecord).
+// describes the failure in the record of the retry's timer (run.TimerRecord).
 
 // noteRequest examines a new history event, and updates the row of a failing request.
 func (x *execution) noteRequest(r *rows.Run, kind string, data []byte) error {

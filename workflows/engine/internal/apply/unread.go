@@ -35,7 +35,7 @@ func nameUnread(tx *core.Tx, r *rows.Run) error {
 	return recordSignals(tx, r, run.UnhandledUnread, nil, unnamed)
 }
 
-// recordSignals appends an "unhandled" event with a workflows.SignalCount to the history, unless the count is 0.
+// recordSignals appends an "unhandled" event with a run.SignalCount to the history, unless the count is 0.
 func recordSignals(tx *core.Tx, r *rows.Run, kind string, name []byte, count uint64) error {
 	if count == 0 {
 		return nil

@@ -20,13 +20,13 @@ func Failure(typ, message string) []byte {
 	return o.Text("type", []byte(typ)).Text("message", []byte(message)).Done()
 }
 
-// SeqData encodes a workflows.Seq as JSON.
+// SeqData encodes a run.Seq as JSON.
 func SeqData(seq uint64) []byte {
 	var o jsonwrite.Object
 	return o.Number("seq", seq).Done()
 }
 
-// NoteData encodes a workflows.Note as JSON.
+// NoteData encodes a run.Note as JSON.
 func NoteData(reason, details []byte) []byte {
 	var o jsonwrite.Object
 	return o.Text("reason", reason).JSON("details", details).Done()

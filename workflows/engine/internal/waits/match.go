@@ -171,7 +171,7 @@ func receive(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, e *core.Append
 	return nil
 }
 
-// ReceivedEntry returns the JSON of a workflows.EventReceived. If e has no revision, the JSON has neither a revision
+// ReceivedEntry returns the JSON of a run.EventReceived. If e has no revision, the JSON has neither a revision
 // nor a stamp.
 func ReceivedEntry(seq uint64, e *core.Appended, data, failed []byte) []byte {
 	var received jsonwrite.Object

@@ -1,4 +1,4 @@
-package machine
+package jsonvalue
 
 import (
 	"github.com/edri-io/edri/internal/base/lossless"

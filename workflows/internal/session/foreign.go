@@ -21,7 +21,7 @@ func (r *heldRun) beginStarts(a *run.Advance) bool {
 	return r.starting != nil
 }
 
-// endStarts says that each recorded start now has its task, or that the run has left.
+// endStarts says that each recorded start now has its attempt, or that the run has left.
 func (r *heldRun) endStarts() {
 	if r.starting != nil {
 		r.starting()

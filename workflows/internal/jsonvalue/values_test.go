@@ -1,4 +1,4 @@
-package machine
+package jsonvalue
 
 import (
 	"encoding/json"
