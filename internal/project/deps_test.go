@@ -42,6 +42,7 @@ const (
 var bans = []ban{
 	{"internal/base/...", "internal/format/... internal/worker/...", "helpers know no format"},
 	{"store", "event", "rows are only bytes"},
+	{"workflows/engine/... client client/internal/... server/api/... server/virtual", "workflows", "internal/format/run has the records of runs"},
 	{"store log/... core/... consensus/... " + stateMachines, usersPackages, "the lower parts of a node link no SDK"},
 	{stateMachines, "consensus/...", "state machines know nothing of Raft"},
 	{"consensus/raftlog consensus/transport", "log core/...", "Raft's log and transport only carry bytes"},
