@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 )
 
 // getStream answers each key with its name as its value, or as the test says.
@@ -222,7 +223,7 @@ func TestAReadFailsAlone(t *testing.T) {
 		for i, k := range keys {
 			switch k {
 			case "b/none":
-				found[i] = wire.KeyFound{Error: event.AppendError(nil, event.Errorf(event.CodeNotFound, "no such key"))}
+				found[i] = wire.KeyFound{Error: errorwire.Append(nil, event.Errorf(event.CodeNotFound, "no such key"))}
 			case "b/broken":
 				found[i].Entry = []byte{0xff}
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
@@ -123,7 +124,7 @@ func (c *Client) checkNoneHidden(ctx context.Context, prefix string) error {
 	for _, u := range left.Unreached {
 		if u.Kind == "hidden" {
 			return event.Errorf(event.CodeDenied, "the purge has left %s with the prefix %q that you may not read; purge each by its name",
-				event.FormatCount(int(u.Count), "stream"), prefix)
+				plural.Count(int(u.Count), "stream"), prefix)
 		}
 	}
 	return nil

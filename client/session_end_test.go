@@ -5,12 +5,13 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 )
 
 // sessionEnded is the answer to a commit of a session that is not there.
 func sessionEnded(session, sequence uint64) []byte {
 	e := event.Errorf(event.CodeSessionExpired, "session %d is not open", session)
-	return wire.AppendOpenResult(nil, session, sequence, event.AppendError(nil, e))
+	return wire.AppendOpenResult(nil, session, sequence, errorwire.Append(nil, e))
 }
 
 func TestCommitOfAnEarlierStreamIsNotSentAnewInAnotherSession(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 )
 
 func TestAStreamThatAnswersNoMoreIsReplaced(t *testing.T) {
@@ -127,7 +128,7 @@ func TestPatienceGrowsWithoutResultsAndStartsOverWithOne(t *testing.T) {
 	l.session, l.next = 7, 1
 	l.offer(newCall([]byte("op"), 1))
 	l.take(nil)
-	refused := wire.AppendOpenResult(nil, 7, 1, event.AppendError(nil, event.Errorf(event.CodeUnavailable, "later")))
+	refused := wire.AppendOpenResult(nil, 7, 1, errorwire.Append(nil, event.Errorf(event.CodeUnavailable, "later")))
 	var scratch wire.CommitResult
 	if l.resolve([][]byte{refused}, &scratch); l.PatienceNow() != nodes.MaxPatience*nodes.FirstPatience {
 		t.Errorf("a refusal brought the patience to %v", l.PatienceNow())

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 )
 
 // memberRequest asks the leader for a membership change. It is sent as JSON in a request of peercall.KindMembers.
@@ -74,7 +75,7 @@ func parseMemberReply(b []byte) (memberReply, error) {
 		return memberReply{}, peercall.ErrBadReply
 	}
 	if b[0] == peercall.ReplyError {
-		refused, err := event.DecodeError(b[1:])
+		refused, err := errorwire.Decode(b[1:])
 		if err != nil {
 			return memberReply{}, fmt.Errorf("decode error: %w", err)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // A canceled run may clean up for as long as it likes, and with the policy cancel-other the
@@ -61,7 +62,7 @@ func (l *leader) judge() error {
 		return nil
 	}
 	what := fmt.Sprintf("%s waited %v for a canceled run to end; the first schedule is %s, its run ",
-		event.FormatCount(late, "schedule has", "schedules have"), replaceLong, first.Name)
+		plural.Count(late, "schedule has", "schedules have"), replaceLong, first.Name)
 	core.PrivateAlarm{
 		Text:   what + "is " + first.spec.runs(first.Name) + ": edri workflow terminate ends it at once",
 		Object: core.Schedules, Name: first.Name, Public: what + "goes on",

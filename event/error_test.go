@@ -5,13 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"testing"
-	"time"
-
-	"google.golang.org/protobuf/encoding/protowire"
-	"pgregory.net/rapid"
 )
 
 func TestCodeOf(t *testing.T) {
@@ -55,80 +50,6 @@ func TestCodesAreDistinct(t *testing.T) {
 	if n := len(slices.Compact(codes)); n != 26 || len(codes) != 26 {
 		t.Errorf("%d codes, %d distinct, want 26", len(codes), n)
 	}
-}
-
-var genError = rapid.Custom(func(t *rapid.T) *Error {
-	return &Error{
-		Code:       rapid.SampledFrom(Codes()).Draw(t, "code"),
-		Message:    rapid.String().Draw(t, "message"),
-		Stream:     rapid.String().Draw(t, "stream"),
-		Expected:   Expected(rapid.Int64Min(-2).Draw(t, "expected")),
-		Actual:     Revision(rapid.Uint64().Draw(t, "actual")),
-		Position:   Position(rapid.Uint64().Draw(t, "position")),
-		Size:       rapid.Int64Min(0).Draw(t, "size"),
-		Max:        rapid.Int64Min(0).Draw(t, "max"),
-		First:      Position(rapid.Uint64().Draw(t, "first")),
-		Leader:     rapid.String().Draw(t, "leader"),
-		RetryAfter: time.Duration(rapid.Int64Min(0).Draw(t, "retry after")),
-	}
-})
-
-func TestErrorSurvivesItsBytes(t *testing.T) {
-	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
-		e := genError.Draw(t, "error")
-		for i := range rapid.IntRange(0, 3).Draw(t, "violations") {
-			e.Violations = append(e.Violations, Violation{Op: i, Err: genError.Draw(t, "violation")})
-		}
-		encoded := AppendError([]byte("before"), e)
-		decoded, err := DecodeError(encoded[len("before"):])
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !reflect.DeepEqual(decoded, e) {
-			t.Fatalf("got %#v\nwant %#v", decoded, e)
-		}
-	})
-}
-
-func TestDecodeErrorPassesOverWhatIsNewer(t *testing.T) {
-	t.Parallel()
-	encoded := AppendError(nil, Errorf(CodeDenied, "no"))
-	encoded = append(encoded, field(100, "new")...)
-	encoded = append(encoded, number(101, 7)...)
-	encoded = protowire.AppendFixed32(protowire.AppendTag(encoded, 102, protowire.Fixed32Type), 1)
-	e, err := DecodeError(encoded)
-	if err != nil || e.Code != CodeDenied || e.Message != "no" {
-		t.Errorf("got %v, %v", e, err)
-	}
-}
-
-func TestDecodeErrorBoundsNesting(t *testing.T) {
-	t.Parallel()
-	encoded := []byte{}
-	for range 10 {
-		encoded = []byte(field(errorViolations, field(violationError, string(encoded))))
-	}
-	if _, err := DecodeError(encoded); CodeOf(err) != CodeInvalid {
-		t.Errorf("got %v", err)
-	}
-}
-
-func FuzzDecodeError(f *testing.F) {
-	e := TooLarge("x", 2, 1)
-	e.Violations = []Violation{{Op: 3, Err: RevisionConflict("s", ExpectAny, 4)}}
-	f.Add(AppendError(nil, e))
-	f.Add([]byte{0x5a, 0x02, 0x08, 0x01})
-	f.Fuzz(func(t *testing.T, b []byte) {
-		e, err := DecodeError(b)
-		if err != nil {
-			return
-		}
-		again, err := DecodeError(AppendError(nil, e))
-		if err != nil || !reflect.DeepEqual(again, e) {
-			t.Errorf("got %#v, %v\nwant %#v", again, err, e)
-		}
-	})
 }
 
 func TestExpected(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
@@ -185,7 +185,7 @@ func codeOf(err error) string {
 	if err == nil {
 		return ""
 	}
-	if answered, malformed := event.DecodeError(wire.ErrorDetail(err)); malformed == nil && answered.Code != "" {
+	if answered, malformed := errorwire.Decode(wire.ErrorDetail(err)); malformed == nil && answered.Code != "" {
 		return string(answered.Code)
 	}
 	return err.Error()

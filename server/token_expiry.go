@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/access"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
@@ -34,7 +34,7 @@ func (s *Server) watchTokens(ctx context.Context) {
 		for _, t := range expiring[:min(len(expiring), maxNamed)] {
 			named = append(named, fmt.Sprintf("%q at %s", t.Name, t.Ends.UTC().Format(time.DateTime)))
 		}
-		public := event.FormatCount(len(expiring), "token") + " will expire soon"
+		public := plural.Count(len(expiring), "token") + " will expire soon"
 		s.node.PrivateAlarm(tokenAlarm, core.PrivateAlarm{
 			Text:   fmt.Sprintf("%s: %s; create a token with the same name, or delete the token if nobody needs it", public, strings.Join(named, ", ")),
 			Public: public, Object: core.Cluster, Name: core.PartAccess,

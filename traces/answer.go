@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
@@ -29,7 +29,7 @@ func partialSuccess(answer []byte) error {
 	}
 	switch {
 	case rejected > 0:
-		return fmt.Errorf("the collector rejected %s: %.500s", event.FormatCount(uint64(rejected), "span"), cmp.Or(string(message), "it gives no reason"))
+		return fmt.Errorf("the collector rejected %s: %.500s", plural.Count(uint64(rejected), "span"), cmp.Or(string(message), "it gives no reason"))
 	case len(message) > 0:
 		return fmt.Errorf("the collector warns: %.500s", message)
 	}

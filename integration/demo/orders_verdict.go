@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 func join(urls []string) string { return strings.Join(urls, ",") }
@@ -43,7 +44,7 @@ func (s *shop) verdict(ctx context.Context) error {
 		}
 	}
 	s.print(f)
-	fmt.Printf("the payment service took %s for repeats\n", event.FormatCount(f.repeats, "request"))
+	fmt.Printf("the payment service took %s for repeats\n", plural.Count(f.repeats, "request"))
 	if err := s.report(ctx, completed); err != nil {
 		wrong = append(wrong, err.Error())
 	}
@@ -173,7 +174,7 @@ func (s *shop) report(ctx context.Context, completed int) error {
 	if schedule.Fired == 0 || schedule.Failed > 0 {
 		return fmt.Errorf("the schedule of reports fired %d times, %d of them in vain", schedule.Fired, schedule.Failed)
 	}
-	fmt.Printf("a schedule started %s; ", event.FormatCount(schedule.Fired, "report"))
+	fmt.Printf("a schedule started %s; ", plural.Count(schedule.Fired, "report"))
 	fmt.Printf("the workflow report counts %d orders that completed and %d that failed or were canceled\n", got.Completed, got.Cancelled)
 	return nil
 }

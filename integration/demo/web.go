@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
@@ -185,9 +185,9 @@ func (w *web) verdict(ctx context.Context) error {
 				}
 			}
 		}
-		w.say("%s with a key each: %d placed, %d paid, %d packed, none twice", event.FormatCount(int(w.placed.Load()), "order"),
+		w.say("%s with a key each: %d placed, %d paid, %d packed, none twice", plural.Count(int(w.placed.Load()), "order"),
 			len(steps["order.placed"]), len(steps["order.paid"]), len(steps["order.packed"]))
-		w.say("%s sent again", event.FormatCount(int(w.repeated.Load()), "request"))
+		w.say("%s sent again", plural.Count(int(w.repeated.Load()), "request"))
 		return nil
 	}
 }

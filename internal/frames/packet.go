@@ -2,6 +2,7 @@ package frames
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
@@ -88,7 +89,7 @@ func (p *Packet) appendPart(b []byte) []byte {
 		b = wire.AppendBool(b, 3, p.State.Ended)
 		b = wire.AppendUint(b, 4, p.State.Last)
 		if p.State.Error != nil {
-			b = wire.AppendMessage(b, 5, event.AppendError(nil, p.State.Error))
+			b = wire.AppendMessage(b, 5, errorwire.Append(nil, p.State.Error))
 		}
 		b = wire.AppendBytes(b, 6, p.State.Problem)
 	}
@@ -219,7 +220,7 @@ func (s *State) decode(b []byte) error {
 		case 5:
 			if f.Once() && f.WantBytes() {
 				var err error
-				s.Error, err = event.DecodeError(f.Bytes)
+				s.Error, err = errorwire.Decode(f.Bytes)
 				f.Fail(err)
 			}
 		case 6:

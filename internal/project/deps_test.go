@@ -71,7 +71,7 @@ var external = map[string][]string{
 	"github.com/anishathalye/porcupine":      {},
 	"github.com/rogpeppe/go-internal":        {},
 	"pgregory.net/rapid":                     {},
-	"google.golang.org/protobuf":             {"event", "api/...", "internal/format/run/...", "client/...", "traces", "log", "core/...", "router/...", "cron", "workflows/...", "server/api/...", "integration/collector"},
+	"google.golang.org/protobuf":             {"event", "internal/format/errorwire", "api/...", "internal/format/run/...", "client/...", "traces", "log", "core/...", "router/...", "cron", "workflows/...", "server/api/...", "integration/collector"},
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
 	"filippo.io/age":                         {"internal/base/encryption"},
 	"github.com/minio/minio-go/v7":           {"internal/base/objects", "examples/recipes/large-results-go"},

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
@@ -123,7 +124,7 @@ func (d *remoteDestination) cursor(ctx context.Context) (event.Position, error) 
 }
 
 func decodeError(encoded []byte) error {
-	e, err := event.DecodeError(encoded)
+	e, err := errorwire.Decode(encoded)
 	if err != nil {
 		return event.Errorf(event.CodeUnavailable, "the other side's answer cannot be read: %v", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/router/links"
 )
@@ -240,7 +241,7 @@ func (c *Connector) alarm(list []*links.Link) {
 			subjects = append(subjects, subject)
 			text := fmt.Sprintf("link %[1]s has skipped %[2]s whose source and id another event has here; "+
 				"see the stream links/%[1]s, give each site its own sources, then pause and resume the link to end this alarm",
-				l.Name, event.FormatCount(l.Conflicts, "copy", "copies"))
+				l.Name, plural.Count(l.Conflicts, "copy", "copies"))
 			core.AlarmAbout(core.Links, l.Name, text).Raise(c.cfg.Node, subject)
 		}
 		if k := c.conditionOf(l); k.alarms {

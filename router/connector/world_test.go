@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
@@ -163,7 +164,7 @@ func handlerOf(c *Connector, procedure string) http.Handler {
 func errorMessage(err error) (m *edriv1.Error) {
 	if err != nil {
 		m = new(edriv1.Error)
-		if err := proto.Unmarshal(event.AppendError(nil, event.AsError(err)), m); err != nil {
+		if err := proto.Unmarshal(errorwire.Append(nil, event.AsError(err)), m); err != nil {
 			panic(err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
@@ -40,7 +41,7 @@ func TestTheErrorsOfALargeBatchFitIntoTrailers(t *testing.T) {
 		sizes := &trailerSizes{next: http2Client(t).Transport}
 		c := connect.NewClient[edriv1.Commit, edriv1.CommitResult](&http.Client{Transport: sizes}, f.url+rpcnames.EventsCommitProcedure, tc.options...)
 		_, err := c.CallUnary(testContext(t), connect.NewRequest(commit))
-		own, failed := event.DecodeError(wire.ErrorDetail(err))
+		own, failed := errorwire.Decode(wire.ErrorDetail(err))
 		if failed != nil || own.Code != event.CodeCheckFailed || len(own.Violations) == 0 {
 			t.Fatalf("%s: got %v, want a check_failed with details", name, err)
 		}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 )
 
@@ -130,7 +130,7 @@ func (a Alarm) Names() []string {
 // DeadLetterAlarm returns the warning of a subscription that has dead letters.
 func DeadLetterAlarm(s client.SubscriptionInfo) (Alarm, bool) {
 	return Alarm{
-		Text: fmt.Sprintf("subscription %q has %s", s.Name, event.FormatCount(s.Dead, "dead letter")),
+		Text: fmt.Sprintf("subscription %q has %s", s.Name, plural.Count(s.Dead, "dead letter")),
 		Kind: "subscription", Name: s.Name, Warning: true,
 		Advice: "Fix the cause and redrive them, or dismiss them.", Command: shell.Edri("subscriptions dead", s.Name).String(),
 	}, s.Dead > 0
@@ -163,13 +163,13 @@ func Health(nodes []Node, concerns int) string {
 		parts = append(parts, "It is paused after a restore.")
 	}
 	if silent := len(nodes) - answered; silent > 0 {
-		parts = append(parts, event.FormatCount(silent, "node does", "nodes do")+" not answer.")
+		parts = append(parts, plural.Count(silent, "node does", "nodes do")+" not answer.")
 	}
 	if behind := answered - ready; behind > 0 {
-		parts = append(parts, event.FormatCount(behind, "node is", "nodes are")+" not ready.")
+		parts = append(parts, plural.Count(behind, "node is", "nodes are")+" not ready.")
 	}
 	if concerns > 0 {
-		parts = append(parts, event.FormatCount(concerns, "thing needs", "things need")+" you.")
+		parts = append(parts, plural.Count(concerns, "thing needs", "things need")+" you.")
 	}
 	return parts[0] + " " + cmp.Or(strings.Join(parts[1:], " "), "All is well.")
 }

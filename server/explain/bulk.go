@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
@@ -51,7 +52,7 @@ func BulkText(p workflows.BulkProgress) string {
 	if p.Dismiss {
 		verb = "Dismissed"
 	}
-	text := fmt.Sprintf("%s %d of %s", verb, p.Done(), event.FormatCount(p.Total, "run"))
+	text := fmt.Sprintf("%s %d of %s", verb, p.Done(), plural.Count(p.Total, "run"))
 	switch {
 	case p.State == workflows.BulkRunning && p.Total == 0:
 		return "The runs are being counted."
@@ -62,10 +63,10 @@ func BulkText(p workflows.BulkProgress) string {
 	case p.State == workflows.BulkDenied:
 		return text + ". It has stopped, because " + p.StartedBy + " lacks a permission."
 	case p.Refused == 0:
-		text = verb + " " + event.FormatCount(p.Total, "run")
+		text = verb + " " + plural.Count(p.Total, "run")
 	}
 	if p.Refused > 0 {
-		text += ". " + event.FormatCount(p.Refused, "run needs", "runs need") + " your decision or a reset"
+		text += ". " + plural.Count(p.Refused, "run needs", "runs need") + " your decision or a reset"
 	}
 	return text + "."
 }

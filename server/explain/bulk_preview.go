@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -25,7 +25,7 @@ func BulkFacts(b workflows.BulkRepair, p workflows.BulkPreview) []BulkFact {
 	var facts []BulkFact
 	add := func(warning bool, runs uint64, one, many, rest string) {
 		if runs > 0 {
-			facts = append(facts, BulkFact{event.FormatCount(runs, "run "+one, "runs "+many) + rest, warning})
+			facts = append(facts, BulkFact{plural.Count(runs, "run "+one, "runs "+many) + rest, warning})
 		}
 	}
 	add(false, p.Continuing, "would", "would", " continue from the failure, and keep the finished steps.")
@@ -49,7 +49,7 @@ func UnfinishedFacts(list []workflows.Unfinished) (facts []BulkFact) {
 	for _, u := range list {
 		runs := u.Count
 		u.Count = 1
-		facts = append(facts, BulkFact{fmt.Sprintf("In %s, %s.", event.FormatCount(runs, "run"), u), true})
+		facts = append(facts, BulkFact{fmt.Sprintf("In %s, %s.", plural.Count(runs, "run"), u), true})
 	}
 	return facts
 }
@@ -79,7 +79,7 @@ func FailedSteps(g client.FailureGroup, steps []workflows.FailedStep) (list []st
 	}
 	unread := g.Runs
 	for _, s := range steps {
-		text := cmp.Or(s.Name, "the workflow's own code") + ": " + event.FormatCount(s.Runs, "run")
+		text := cmp.Or(s.Name, "the workflow's own code") + ": " + plural.Count(s.Runs, "run")
 		if s.Compensated {
 			text += ", compensated"
 		}
@@ -87,7 +87,7 @@ func FailedSteps(g client.FailureGroup, steps []workflows.FailedStep) (list []st
 		unread -= min(unread, s.Runs)
 	}
 	if unread > 0 {
-		list = append(list, "not read yet: "+event.FormatCount(unread, "run"))
+		list = append(list, "not read yet: "+plural.Count(unread, "run"))
 	}
 	return list
 }

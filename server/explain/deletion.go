@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // maxLossLines is how many readers Deletion names.
@@ -17,7 +17,7 @@ func Deletion(p client.DeletionPreview) (lines []string) {
 		lines = append(lines, lossText(l))
 	}
 	if others := len(p.Losses) - len(lines) + int(p.Unlisted); others > 0 {
-		lines = append(lines, "the deletion concerns "+event.FormatCount(others, "more reader"))
+		lines = append(lines, "the deletion concerns "+plural.Count(others, "more reader"))
 	}
 	for _, u := range p.Unreached {
 		lines = append(lines, unreachedText(u))
@@ -28,9 +28,9 @@ func Deletion(p client.DeletionPreview) (lines []string) {
 // EventCount writes a number of events. more says that there may be others.
 func EventCount(n uint64, more bool) string {
 	if more {
-		return "at least " + event.FormatCount(int(n), "event")
+		return "at least " + plural.Count(int(n), "event")
 	}
-	return event.FormatCount(int(n), "event")
+	return plural.Count(int(n), "event")
 }
 
 func lossText(l client.Loss) string {
@@ -67,20 +67,20 @@ func unreachedText(u client.Unreached) string {
 		return fmt.Sprintf("not reached: the other side of link %s may have copies; purge and erase there too", u.Name)
 	case "delayed":
 		return fmt.Sprintf("not reached: %s for purged streams; see 'edri events delayed ls' and 'edri events delayed cancel'",
-			event.FormatCount(int(u.Count), "delayed event"))
+			plural.Count(int(u.Count), "delayed event"))
 	case "requests":
 		return fmt.Sprintf("not reached: no response was found for %s, the first at position %s; if a handler chose its response's type and correlation, purge that stream too",
-			event.FormatCount(int(u.Count), "old request"), u.Name)
+			plural.Count(int(u.Count), "old request"), u.Name)
 	case "responses":
 		return fmt.Sprintf("not reached: %s to deleted requests of unknown streams, the first at position %s; read from there, and purge what must go",
-			event.FormatCount(int(u.Count), "response"), u.Name)
+			plural.Count(int(u.Count), "response"), u.Name)
 	case "output":
 		return fmt.Sprintf("not reached: %s named like the output of a purged run; check and purge %s",
-			event.FormatCount(int(u.Count), "stream"), cmp.Or(u.Name, "output/ID"))
+			plural.Count(int(u.Count), "stream"), cmp.Or(u.Name, "output/ID"))
 	case "hidden":
-		return fmt.Sprintf("not reached: %s that you may not read", event.FormatCount(int(u.Count), "stream"))
+		return fmt.Sprintf("not reached: %s that you may not read", plural.Count(int(u.Count), "stream"))
 	case "queue":
-		return fmt.Sprintf("not reached: queue %s has limits for %s; to erase a key, first set its limits to 0", u.Name, event.FormatCount(int(u.Count), "key"))
+		return fmt.Sprintf("not reached: queue %s has limits for %s; to erase a key, first set its limits to 0", u.Name, plural.Count(int(u.Count), "key"))
 	}
 	return "not reached: " + u.Kind + " " + u.Name
 }

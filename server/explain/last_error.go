@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // FilterHelp explains the filters of runs.
@@ -32,7 +32,7 @@ func RunError(r client.Run) string {
 	case r.Fault != "":
 		return gist.Error(r.Fault)
 	case f != nil:
-		return fmt.Sprintf("step %s failed %s: %s", f.Name, event.FormatCount(f.Attempts, "time"), gist.Error(f.Error))
+		return fmt.Sprintf("step %s failed %s: %s", f.Name, plural.Count(f.Attempts, "time"), gist.Error(f.Error))
 	case r.Paused:
 		return r.Note
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // shownRanges is how many ranges of positions a loss names for people.
@@ -24,9 +24,9 @@ func RecordedLoss(l client.RecordedLoss) string {
 	if l.By == "gap" {
 		return "the other side deleted events before they were copied (its positions " + positions + ")"
 	}
-	count := event.FormatCount(l.Events, "event")
+	count := plural.Count(l.Events, "event")
 	if l.Dead {
-		count = event.FormatCount(l.Events, "dead letter")
+		count = plural.Count(l.Events, "dead letter")
 	}
 	if l.More {
 		count = "at least " + count

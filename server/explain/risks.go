@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -60,7 +61,7 @@ func WhyLeft(ctx context.Context, c *client.Client, p workflows.BulkProgress) (l
 		if alike, _ := (^kind).Left(preview.Risks); len(alike) > 0 {
 			why = alike[0].Why
 		}
-		list = append(list, LeftRuns{kind, fmt.Sprintf("%s skipped for the risk %s: %s.", event.FormatCount(skipped.Runs, "run was", "runs were"), kind, why), why})
+		list = append(list, LeftRuns{kind, fmt.Sprintf("%s skipped for the risk %s: %s.", plural.Count(skipped.Runs, "run was", "runs were"), kind, why), why})
 	}
 	list = append(list, leftUncovered(ctx, c, p)...)
 	if p.RefusedID == "" || p.Dismiss {
@@ -102,5 +103,5 @@ func leftUncovered(ctx context.Context, c *client.Client, p workflows.BulkProgre
 		return nil
 	}
 	const why = " timed out or ended with unfinished work, which this retry has not repaired. Check that work, then reset or dismiss."
-	return []LeftRuns{{Text: event.FormatCount(runs, "run has", "runs have") + why}}
+	return []LeftRuns{{Text: plural.Count(runs, "run has", "runs have") + why}}
 }

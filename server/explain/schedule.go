@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // ScheduleState is how a schedule is in one word.
@@ -114,7 +115,7 @@ func BackfillTimes(ctx context.Context, c *client.Client, name string, from, to 
 	case MostBackfillTimes:
 		return times, fmt.Sprintf("at least %d times, the first %s", n, Time(times[0])), nil
 	default:
-		return times, fmt.Sprintf("%s, the first %s, the last %s", event.FormatCount(n, "time"), Time(times[0]), Time(times[n-1])), nil
+		return times, fmt.Sprintf("%s, the first %s, the last %s", plural.Count(n, "time"), Time(times[0]), Time(times[n-1])), nil
 	}
 }
 

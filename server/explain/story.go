@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -82,7 +83,7 @@ func StoryNotes(s client.Story) (notes []string) {
 	if s.DeletedCause != 0 {
 		notes = append(notes, fmt.Sprintf("Retention has deleted the cause of the first event, position %d.", s.DeletedCause))
 	}
-	switch missing := event.FormatCount(s.Missing, "more event is", "more events are"); {
+	switch missing := plural.Count(s.Missing, "more event is", "more events are"); {
 	case s.Missing > 0 && s.More:
 		notes = append(notes, "At least "+missing+" not shown. Open the story of an event further out to see them.")
 	case s.Missing > 0:
@@ -172,7 +173,7 @@ func (l *StoryLine) addFailing() {
 		if l.Event.RunPaused {
 			line.State, line.Level = "failed", "bad"
 		}
-		line.Note = "after " + event.FormatCount(f.Attempts, "attempt") + ": " + gist.Error(f.Error)
+		line.Note = "after " + plural.Count(f.Attempts, "attempt") + ": " + gist.Error(f.Error)
 		l.Children = append(l.Children, line)
 	}
 }
@@ -184,14 +185,14 @@ func (l *StoryLine) addOpen(chosen time.Time) {
 	}
 	for _, o := range l.Event.Open {
 		line := &StoryLine{Subscription: o.Subscription, Title: "subscription " + o.Subscription, State: "waiting"}
-		attempts := event.FormatCount(o.Attempts, "attempt")
+		attempts := plural.Count(o.Attempts, "attempt")
 		switch {
 		case o.Dead:
 			line.State, line.Level, line.Note = "dead letter", "warn", "gave up after "+attempts
 		case o.Attempts > 0:
 			line.State, line.Level, line.Note = "retrying", "warn", "after "+attempts
 		case o.Behind > 1:
-			line.Note = event.FormatCount(o.Behind, "position") + " behind"
+			line.Note = plural.Count(o.Behind, "position") + " behind"
 		}
 		if o.Paused && !o.Dead {
 			line.State = "paused"
@@ -202,7 +203,7 @@ func (l *StoryLine) addOpen(chosen time.Time) {
 		l.Children = append(l.Children, line)
 	}
 	if n := l.Event.MoreOpen; n > 0 {
-		l.Children = append(l.Children, &StoryLine{Title: event.FormatCount(n, "more subscription has", "more subscriptions have") + " not handled it"})
+		l.Children = append(l.Children, &StoryLine{Title: plural.Count(n, "more subscription has", "more subscriptions have") + " not handled it"})
 	}
 }
 

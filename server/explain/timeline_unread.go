@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
@@ -41,6 +41,6 @@ func (t *Timeline) markSignals(name string, left uint64, state string, at time.T
 		}
 	}
 	if left > 0 { // they have no name, or came with the run's start
-		t.moment("unhandled", name, event.FormatCount(left, "signal", "signals")+" "+state, at)
+		t.moment("unhandled", name, plural.Count(left, "signal", "signals")+" "+state, at)
 	}
 }

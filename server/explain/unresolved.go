@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/workflows"
 )
@@ -106,7 +106,7 @@ func FailureWarnings(f client.Failures) (list []Alarm) {
 // ForgottenWarning returns the warning of failures that retention has deleted.
 func ForgottenWarning(n workflows.ForgottenFailures) Alarm {
 	return Alarm{
-		Text: "workflow " + n.Workflow + ": retention has deleted " + event.FormatCount(n.Runs, "unresolved run"), Kind: "failure", Name: n.Workflow, Warning: true,
+		Text: "workflow " + n.Workflow + ": retention has deleted " + plural.Count(n.Runs, "unresolved run"), Kind: "failure", Name: n.Workflow, Warning: true,
 		Advice:  "They cannot be retried. Check their work in your own systems, then dismiss the count.",
 		Command: shell.Edri("workflow dismiss-forgotten", n.Workflow, strconv.FormatUint(n.Runs, 10)).String(),
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -216,7 +217,7 @@ func (d *dispatcher) checkAlarms(now int64) error {
 	}
 	if others := len(list) - maxAlarms; others > 0 {
 		told = append(told, troubleAlarm) // no other alarm has this subject, because no workflow name is empty
-		d.node.Alarm(troubleAlarm, event.FormatCount(others, "more workflow alarm is", "more workflow alarms are")+" about runs that are paused, fail or wait for a worker")
+		d.node.Alarm(troubleAlarm, plural.Count(others, "more workflow alarm is", "more workflow alarms are")+" about runs that are paused, fail or wait for a worker")
 	}
 	d.node.ClearAlarms(troubleAlarm, told)
 	return nil
@@ -240,9 +241,9 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 		add(subject, q.tasks[0].number, waiting, func(run string) core.PrivateAlarm {
 			why := "no worker has this version: start one, or see " + shell.Edri("workflow versions", of.Type).String()
 			if workers > 0 {
-				why = "its " + event.FormatCount(workers, "worker is", "workers are") + " full: start another"
+				why = "its " + plural.Count(workers, "worker is", "workers are") + " full: start another"
 			}
-			what := fmt.Sprintf("workflow %s, version %d: %s for a worker", of.Type, of.Version, event.FormatCount(waiting, "run waits", "runs wait"))
+			what := fmt.Sprintf("workflow %s, version %d: %s for a worker", of.Type, of.Version, plural.Count(waiting, "run waits", "runs wait"))
 			return core.PrivateAlarm{Text: what + ", the first is " + run + "; " + why, Object: core.Workflows, Name: of.Type, Public: what + "; " + why}
 		})
 	}

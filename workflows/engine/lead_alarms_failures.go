@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 )
@@ -125,7 +125,7 @@ func (in incident) alarm(first string, example failures.Unresolved) core.Private
 		a.Name, a.Public = "*", "workflows "+strings.Join(names[:min(len(names), maxWorkflowsNamed)], ", ")
 	}
 	if more := len(names) - maxWorkflowsNamed; more > 0 {
-		a.Public += " and " + event.FormatCount(more, "other")
+		a.Public += " and " + plural.Count(more, "other")
 	}
 	a.Public += ": " + strings.Join(counts, " and ")
 	if slices.ContainsFunc(in, func(g *failureGroup) bool { return g.lacksRight }) {

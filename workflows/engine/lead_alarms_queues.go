@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
 	"github.com/edri-io/edri/workflows/engine/internal/queues"
@@ -79,7 +79,7 @@ func (d *dispatcher) checkQueueAlarms(now int64) error {
 		}
 		told = append(told, queueAlarm+q.Name)
 		text := fmt.Sprintf("queue %s: %s, %s; edri queues show names its limits and busiest keys",
-			q.Name, event.FormatCount(q.Waiting, "run or step waits", "runs and steps wait"), what)
+			q.Name, plural.Count(q.Waiting, "run or step waits", "runs and steps wait"), what)
 		core.AlarmAbout(core.Queues, q.Name, text).Raise(d.node, queueAlarm+q.Name)
 	}
 	d.node.ClearAlarms(queueAlarm, told)

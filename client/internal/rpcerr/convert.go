@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/transport"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 )
 
 // ErrClosed is the value of client.ErrClosed.
@@ -32,7 +33,7 @@ func From(err error) *event.Error {
 	if !errors.As(err, &rpc) {
 		return event.Errorf(event.CodeUnavailable, "%v", err)
 	}
-	if e, err := event.DecodeError(wire.ErrorDetail(err)); err == nil && e.Code != "" {
+	if e, err := errorwire.Decode(wire.ErrorDetail(err)); err == nil && e.Code != "" {
 		return e
 	}
 	if errors.Is(err, wire.ErrUnencodable) {
@@ -85,7 +86,7 @@ func fromStatus(code connect.Code) event.Code {
 
 // Decode decodes the error in a result. If decoding fails, it returns an error with the code internal.
 func Decode(b []byte) *event.Error {
-	e, err := event.DecodeError(b)
+	e, err := errorwire.Decode(b)
 	if err != nil {
 		return event.Errorf(event.CodeInternal, "decode the server's error: %v", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 )
 
@@ -66,7 +67,7 @@ func (noCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // connectError encodes an error as a node would send it, in the JSON format of the Connect protocol.
 func connectError(e *event.Error) []byte {
-	detail := base64.RawStdEncoding.EncodeToString(event.AppendError(nil, e))
+	detail := base64.RawStdEncoding.EncodeToString(errorwire.Append(nil, e))
 	return fmt.Appendf(nil, `{"code":"unavailable","details":[{"type":"edri.v1.Error","value":%q}]}`, detail)
 }
 

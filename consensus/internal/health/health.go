@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/outage"
 	"github.com/edri-io/edri/internal/base/wakeup"
+	"github.com/edri-io/edri/internal/format/errorwire"
 )
 
 // Health is the part of a node that exchanges pulses (health reports) with the other members. From the pulses it
@@ -253,7 +254,7 @@ func parsePulseReply(b []byte) (Pulse, error) {
 		return Pulse{}, peercall.ErrBadReply
 	}
 	if b[0] == peercall.ReplyError {
-		refused, err := event.DecodeError(b[1:])
+		refused, err := errorwire.Decode(b[1:])
 		if err != nil {
 			return Pulse{}, peercall.ErrBadReply
 		}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 )
 
@@ -42,7 +42,7 @@ func lossAlarm(list core.LossList) string {
 	if list.Object == core.Links {
 		kind, name = "link", list.Name
 	}
-	count := event.FormatCount(sum.Events, "event")
+	count := plural.Count(sum.Events, "event")
 	if sum.More {
 		count = "at least " + count
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 )
 
 // These are the kinds of requests that nodes send to each other. Commits and read indexes go only to the leader.
@@ -41,12 +42,12 @@ const (
 var ErrBadReply = errors.New("malformed reply")
 
 // ErrorReply encodes a reply that refuses the request.
-func ErrorReply(err *event.Error) []byte { return event.AppendError([]byte{ReplyError}, err) }
+func ErrorReply(err *event.Error) []byte { return errorwire.Append([]byte{ReplyError}, err) }
 
 // ParseNumberReply decodes a reply that has one number or an error.
 func ParseNumberReply(b []byte) (uint64, error) {
 	if len(b) > 0 && b[0] == ReplyError {
-		refused, err := event.DecodeError(b[1:])
+		refused, err := errorwire.Decode(b[1:])
 		if err != nil {
 			return 0, fmt.Errorf("decode error: %w", err)
 		}

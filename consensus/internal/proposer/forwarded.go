@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/consensus/internal/peercall"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 )
 
 // Forwarded tracks a batch of commits from another node. It replies once each commit is proposed or refused.
@@ -80,7 +81,7 @@ func ParseCommits(b []byte) ([][]byte, error) {
 func appendRefusals(dst []byte, refusals []Refusal) []byte {
 	for _, r := range refusals {
 		dst = binary.AppendUvarint(dst, uint64(r.Index))
-		dst = core.AppendCommit(dst, event.AppendError(nil, r.Err))
+		dst = core.AppendCommit(dst, errorwire.Append(nil, r.Err))
 	}
 	return dst
 }
@@ -92,7 +93,7 @@ func ParseRefusals(b []byte, n int) ([]Refusal, error) {
 		return nil, peercall.ErrBadReply
 	}
 	if b[0] == peercall.ReplyError {
-		whole, err := event.DecodeError(b[1:])
+		whole, err := errorwire.Decode(b[1:])
 		if err != nil {
 			return nil, fmt.Errorf("decode error: %w", err)
 		}
@@ -112,7 +113,7 @@ func ParseRefusals(b []byte, n int) ([]Refusal, error) {
 		if !ok {
 			return nil, peercall.ErrBadReply
 		}
-		refused, err := event.DecodeError(body)
+		refused, err := errorwire.Decode(body)
 		if err != nil {
 			return nil, fmt.Errorf("decode error: %w", err)
 		}

@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
@@ -64,7 +65,7 @@ func (e *Encoder) AppendResult(dst []byte, session, sequence uint64, position ev
 	dst = wire.AppendUint(dst, fieldResultSequence, sequence)
 	dst = wire.AppendUint(dst, fieldResultPosition, uint64(position))
 	if err != nil {
-		e.scratch = event.AppendError(e.scratch[:0], err)
+		e.scratch = errorwire.Append(e.scratch[:0], err)
 		dst = protowire.AppendTag(dst, fieldResultError, protowire.BytesType)
 		return protowire.AppendBytes(dst, e.scratch)
 	}
@@ -83,7 +84,7 @@ func (e *Encoder) appendOpResult(dst []byte, r *OpResult) []byte {
 	case ResultRaw:
 		return protowire.AppendBytes(dst, r.Raw)
 	case ResultError:
-		e.scratch = event.AppendError(e.scratch[:0], r.Err)
+		e.scratch = errorwire.Append(e.scratch[:0], r.Err)
 		dst = appendNestedHeader(dst, fieldOpError, len(e.scratch))
 		return append(dst, e.scratch...)
 	case ResultAppended:
@@ -133,7 +134,7 @@ func DecodeResultError(result []byte) (*event.Error, error) {
 	f := wire.Walk(result)
 	for f.Next() {
 		if f.Number == fieldResultError && f.WantBytes() {
-			return event.DecodeError(f.Bytes)
+			return errorwire.Decode(f.Bytes)
 		}
 	}
 	return nil, f.Err()

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // maxShown is how many characters of a path or a value stand in a warning.
@@ -42,7 +43,7 @@ func (w *Where) Warnings(f *Findings, withPaths bool, examples Examples) (list [
 	for i, path := range w.fields {
 		if withPaths && f.events > 0 && f.unseen&(1<<i) != 0 {
 			list = append(list, fmt.Sprintf("where: no event has %s (%s searched); check its spelling and case",
-				shown(path.name), event.FormatCount(f.events, "event")))
+				shown(path.name), plural.Count(f.events, "event")))
 		}
 	}
 	for _, c := range f.usedCounts() {
@@ -91,7 +92,7 @@ func (w *Where) misspellingOf(c doubtCount, examples Examples) string {
 
 func (w *Where) warningOf(c doubtCount, rough bool, examples Examples) string {
 	name, texts := shown(w.fields[c.field].name), doubtTexts[c.doubt]
-	count := event.FormatCount(c.events, "event")
+	count := plural.Count(c.events, "event")
 	if rough {
 		count = "at least " + count
 	}

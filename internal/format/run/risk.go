@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 )
 
@@ -164,7 +165,7 @@ func groupReasons(risks []Risk) (lines []string) {
 	for _, pattern := range patterns {
 		line := groups[pattern][0]
 		if others := len(groups[pattern]) - 1; others > 0 {
-			line += " (and likewise " + event.FormatCount(others, "other run") + ")"
+			line += " (and likewise " + plural.Count(others, "other run") + ")"
 		}
 		lines = append(lines, line)
 	}

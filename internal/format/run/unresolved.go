@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // FailureState is the state of a run with an unresolved failure, which is a failure that nobody has dealt with yet.
@@ -30,15 +31,15 @@ func FailureStates() []FailureState {
 func (s FailureState) Describe(runs uint64) string {
 	switch s {
 	case FailurePaused:
-		return event.FormatCount(runs, "run is", "runs are") + " paused by a failure"
+		return plural.Count(runs, "run is", "runs are") + " paused by a failure"
 	case FailureRetrying:
-		return event.FormatCount(runs, "run has", "runs have") + " a failing step"
+		return plural.Count(runs, "run has", "runs have") + " a failing step"
 	case FailureUnfinished:
-		return event.FormatCount(runs, "run has", "runs have") + " left unfinished work"
+		return plural.Count(runs, "run has", "runs have") + " left unfinished work"
 	case FailureTimedOut:
-		return event.FormatCount(runs, "run has", "runs have") + " timed out"
+		return plural.Count(runs, "run has", "runs have") + " timed out"
 	}
-	return event.FormatCount(runs, "run has", "runs have") + " failed"
+	return plural.Count(runs, "run has", "runs have") + " failed"
 }
 
 // Ended reports whether the run has ended, so that its failure can be dismissed.

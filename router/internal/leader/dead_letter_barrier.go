@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/router/internal/rows"
 )
 
@@ -124,7 +125,7 @@ func (a *alarms) checkHeldBack(now int64) error {
 		told = append(told, heldAlarm+q.Config.Name)
 		text := fmt.Sprintf(
 			"subscription %q holds back %s behind %s, the first at position %d: redrive or dismiss the dead letters before it reaches max_pending (%d) or retention removes the events",
-			q.Config.Name, event.FormatCount(count, "event"), event.FormatCount(len(q.barriers), "dead letter"), first, q.Config.MaxPending)
+			q.Config.Name, plural.Count(count, "event"), plural.Count(len(q.barriers), "dead letter"), first, q.Config.MaxPending)
 		core.AlarmAbout(core.Subscriptions, q.Config.Name, text).Raise(a.node, heldAlarm+q.Config.Name)
 	}
 	a.node.ClearAlarms(heldAlarm, told)

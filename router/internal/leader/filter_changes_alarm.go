@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 )
 
@@ -33,7 +34,7 @@ func (f *filterChanges) checkFilterChanges(now int64) {
 	}
 	if others > 0 {
 		told = append(told, filterAlarm) // The summary alarm's subject is the prefix without a name.
-		f.node.Alarm(filterAlarm, event.FormatCount(others, "more subscription skips", "more subscriptions skip")+" events after a change of filter")
+		f.node.Alarm(filterAlarm, plural.Count(others, "more subscription skips", "more subscriptions skip")+" events after a change of filter")
 	}
 	f.node.ClearAlarms(filterAlarm, told)
 }
@@ -68,7 +69,7 @@ func (q *queue) skipped(changes []*filterChange, now int64) (sum skipSum, expect
 }
 
 func skippedAlarm(name string, sum skipSum, expecting *Member) core.PrivateAlarm {
-	count := event.FormatCount(sum.events, "event")
+	count := plural.Count(sum.events, "event")
 	if sum.atMost {
 		count = "up to " + count
 	}

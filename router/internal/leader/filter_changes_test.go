@@ -7,7 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/router/internal/deliveries"
@@ -223,7 +223,7 @@ func TestALongBacklogIsToldAsOneNumber(t *testing.T) {
 		s.Do(batch[:]...)
 	}
 	s.start(of("paid"))
-	s.wantAlarm("skips " + event.FormatCount(5000, "event"))
+	s.wantAlarm("skips " + plural.Count(5000, "event"))
 	s.wantNotices(`"events":5000`)
 }
 

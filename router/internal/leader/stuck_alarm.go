@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // A subscription is stuck if it has waiting events and finishes none for the duration stuckAfter. It then raises an
@@ -105,7 +106,7 @@ func (a *alarms) checkStuck(now int64) error {
 	}
 	if others := len(stuck) - len(told); others > 0 {
 		told = append(told, stuckAlarm) // The summary alarm's subject is the prefix without a name.
-		a.node.Alarm(stuckAlarm, event.FormatCount(others, "more subscription is", "more subscriptions are")+" stuck")
+		a.node.Alarm(stuckAlarm, plural.Count(others, "more subscription is", "more subscriptions are")+" stuck")
 	}
 	a.node.ClearAlarms(stuckAlarm, told)
 	return nil
@@ -117,7 +118,7 @@ func (q *queue) stuckSince() string {
 }
 
 func (q *queue) tellMembers() string {
-	members := fmt.Sprintf("%s %d of %d pending events", event.FormatCount(q.memberCount(), "member has", "members have"), q.in[stateLeased], len(q.open))
+	members := fmt.Sprintf("%s %d of %d pending events", plural.Count(q.memberCount(), "member has", "members have"), q.in[stateLeased], len(q.open))
 	// If the subscription has a target, such as a push URL, its members are the nodes. The message then names the
 	// target instead.
 	switch target := !q.Config.Target.IsZero(); {

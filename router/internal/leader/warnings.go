@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/router/internal/rows"
 	"github.com/edri-io/edri/router/internal/views"
 )
@@ -93,14 +94,14 @@ func (r *Leader) warningCountsOf(generation uint64) warningCounts {
 func (i *Info) DeliveryWarnings() (list []string) {
 	if n := i.warnings.keyless; n > 0 {
 		list = append(list, fmt.Sprintf("the ordering key %q was missing from %s, and such events are delivered in any order; "+
-			"to order by the field id of the data, write /id", i.Config.OrderingKey, event.FormatCount(n, "event")))
+			"to order by the field id of the data, write /id", i.Config.OrderingKey, plural.Count(n, "event")))
 	}
 	if n := i.warnings.answered; n > 0 {
-		list = append(list, event.FormatCount(n, "request was", "requests were")+" already answered, and so not delivered; "+
+		list = append(list, plural.Count(n, "request was", "requests were")+" already answered, and so not delivered; "+
 			"to see every request, read or follow the history instead")
 	}
 	if n := i.warnings.closed; n > 0 {
-		list = append(list, "the subscription skipped "+event.FormatCount(n, "request")+" that had expired or been given up")
+		list = append(list, "the subscription skipped "+plural.Count(n, "request")+" that had expired or been given up")
 	}
 	return list
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
@@ -145,7 +146,7 @@ func (box *inbox) otherCount(sum uint32) *run.Divergence {
 	}
 	return &run.Divergence{
 		Revision: box.replay.played, Input: run.InputMoved,
-		Recorded: fmt.Sprintf("that the code took %s named %q", event.FormatCount(box.taken.recorded[sum], "signal"), name),
+		Recorded: fmt.Sprintf("that the code took %s named %q", plural.Count(box.taken.recorded[sum], "signal"), name),
 		Asked:    fmt.Sprint(box.taken.counts[sum], " of these signals"),
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -48,6 +48,6 @@ func (e *LastErrors) Tell(a *App) {
 		a.Note(line)
 	}
 	if e.others > 0 {
-		a.Note(event.FormatCount(e.others, "more row has", "more rows have") + " a note or an error; --failing lists the errors")
+		a.Note(plural.Count(e.others, "more row has", "more rows have") + " a note or an error; --failing lists the errors")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/rights"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
@@ -29,7 +30,7 @@ func (r *run) dropPurged(ctx context.Context) error {
 	}
 	r.dropSpool()
 	r.reporter.Warn(warnings.DeletedEvents, fmt.Sprintf("the export leaves out %s of the positions %d to %d, which a purge has deleted",
-		event.FormatCount(s.Events-left, "event"), s.First, s.Last))
+		plural.Count(s.Events-left, "event"), s.First, s.Last))
 	return r.readAgain(ctx, s.File, r.addToSpool)
 }
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
@@ -48,7 +48,7 @@ func Repair(ctx context.Context, store objects.Store, report func(name string, e
 		}
 	}
 	if failed > 0 {
-		return len(files), fmt.Errorf("%s could not be repaired", event.FormatCount(failed, "file"))
+		return len(files), fmt.Errorf("%s could not be repaired", plural.Count(failed, "file"))
 	}
 	return len(files), nil
 }

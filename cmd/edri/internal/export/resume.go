@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/origin"
@@ -186,7 +187,7 @@ func (r *run) tidy(ctx context.Context, list []objects.Object) error {
 	r.warnOfPageIndex(ctx, list)
 	if files < r.state.Files {
 		r.reporter.Warn(warnings.ExportLacksFiles, fmt.Sprintf("the destination has only %d of %s; to get the events of deleted files again, export to an empty destination",
-			files, event.FormatCount(r.state.Files, "exported file")))
+			files, plural.Count(r.state.Files, "exported file")))
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
@@ -56,7 +56,7 @@ func (im *Import) checkWarnings() error {
 	if !im.cfg.FailOnWarning || told == 0 {
 		return nil
 	}
-	return fmt.Errorf("nothing was stored, because of %s and --fail-on-warning; to accept a warning, give its code to --silence", event.FormatCount(told, "warning"))
+	return fmt.Errorf("nothing was stored, because of %s and --fail-on-warning; to accept a warning, give its code to --silence", plural.Count(told, "warning"))
 }
 
 // readNewest passes the data of the newest events of a type to take, until that returns false.

@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // shownRejects is how many bad lines are shown; the others are in the file.
@@ -64,7 +65,7 @@ func (r *rejects) open() {
 // close closes the file and tells how many lines were added to it.
 func (r *rejects) close() {
 	if n := r.count - shownRejects; n > 0 {
-		r.note("and %s", event.FormatCount(n, "more bad "+r.unit))
+		r.note("and %s", plural.Count(n, "more bad "+r.unit))
 	}
 	if r.conflicts && r.unit == "row" {
 		r.note("an unchanged row also conflicts if the flags have changed, or if a new cell has changed its column's type; --dry-run shows the types")
@@ -76,6 +77,6 @@ func (r *rejects) close() {
 	case r.err != nil:
 		r.note("cannot save the bad %ss: %v; name another file with --rejected", r.unit, r.err)
 	case r.kept > 0:
-		r.note("%s added to %s: correct that file and import it", event.FormatCount(r.kept, "bad "+r.unit), r.path)
+		r.note("%s added to %s: correct that file and import it", plural.Count(r.kept, "bad "+r.unit), r.path)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // lastLookWithin bounds the question for the epoch at the end of an import.
@@ -56,7 +56,7 @@ func (s *Summary) nameLost(err error) error {
 	read := max(s.Lines, s.sent, s.Last)
 	s.Last = restored.kept
 	if restored.kept >= read {
-		return fmt.Errorf("%w; it has all %s so far; import the whole input again to continue", errRestored, event.FormatCount(read, s.unit))
+		return fmt.Errorf("%w; it has all %s so far; import the whole input again to continue", errRestored, plural.Count(read, s.unit))
 	}
 	return fmt.Errorf("%w, and lacks %ss %d to %d; import the whole input again to store them", errRestored, s.unit, restored.kept+1, read)
 }

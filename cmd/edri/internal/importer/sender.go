@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // maxUnderWay is how many batches are under way; see maxBatchLines.
@@ -172,7 +173,7 @@ var errOtherInput = errors.New("this is a different input, so nothing was stored
 // its lines were taken for those of the other and passed over.
 func (sd *sender) checkLength(lines uint64) error {
 	if executed := sd.p.executed().line; lines < executed {
-		return fmt.Errorf("the input has %s, but %d were already imported under this producer name: %w", event.FormatCount(lines, "line"), executed, errOtherInput)
+		return fmt.Errorf("the input has %s, but %d were already imported under this producer name: %w", plural.Count(lines, "line"), executed, errOtherInput)
 	}
 	return nil
 }

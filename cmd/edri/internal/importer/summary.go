@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // Summary counts the work of an import. Its JSON form is stable.
@@ -44,7 +45,7 @@ func (s Summary) Text(took time.Duration) string {
 	if s.LeftOut > 0 {
 		text += fmt.Sprintf(", left out %d that edri made itself", s.LeftOut)
 	}
-	return fmt.Sprintf("%s (%s in %s)", text, event.FormatCount(s.Lines, cmp.Or(s.unit, "line")), event.FormatDays(took.Round(10*time.Millisecond)))
+	return fmt.Sprintf("%s (%s in %s)", text, plural.Count(s.Lines, cmp.Or(s.unit, "line")), event.FormatDays(took.Round(10*time.Millisecond)))
 }
 
 // Explain adds to the error of an import how to continue. If err is nil and there were bad
@@ -66,7 +67,7 @@ func (s Summary) Explain(err error) error {
 	case err != nil:
 		return err
 	case s.Bad > 0:
-		return errors.New(event.FormatCount(s.Bad, "bad line"))
+		return errors.New(plural.Count(s.Bad, "bad line"))
 	}
 	return nil
 }

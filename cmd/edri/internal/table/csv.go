@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 const (
@@ -201,7 +201,7 @@ func (t *Table) checkSize(fileBytes uint64) error {
 	}
 	if each*t.Count > max(maxGrowth*fileBytes, freeGrowthBytes) {
 		return fmt.Errorf("the names of the %s take %d bytes in each of %d events, which is over %d times the size of the file: check --header-line and --separator, or shorten the header",
-			event.FormatCount(len(t.members), "column"), each, t.Count, maxGrowth)
+			plural.Count(len(t.members), "column"), each, t.Count, maxGrowth)
 	}
 	return nil
 }

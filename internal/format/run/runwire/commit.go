@@ -3,6 +3,7 @@ package runwire
 import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/run"
 	intwire "github.com/edri-io/edri/internal/format/wire"
@@ -77,7 +78,7 @@ func resultOfAdvance(result []byte) (event.Revision, *event.Error) {
 		}
 		return event.Revision(r.Ops[0].HistoryRevision), nil
 	}
-	failed, err := event.DecodeError(r.Error)
+	failed, err := errorwire.Decode(r.Error)
 	if err != nil {
 		return 0, event.Errorf(event.CodeInternal, "read the result: %v", err)
 	}

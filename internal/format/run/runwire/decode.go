@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/run"
 )
 
@@ -201,7 +202,7 @@ func decodeAdvanced(b []byte) (*run.Advanced, error) {
 			a.Advance = v
 		} else if v, ok := f.Bytes(3); ok {
 			var err error
-			if a.Err, err = event.DecodeError(v); err != nil {
+			if a.Err, err = errorwire.Decode(v); err != nil {
 				return nil, err
 			}
 		} else if v, ok := f.Varint(4); ok {

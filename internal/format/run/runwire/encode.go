@@ -3,6 +3,7 @@ package runwire
 import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/run"
 	intwire "github.com/edri-io/edri/internal/format/wire"
 )
@@ -84,7 +85,7 @@ func appendItem(dst []byte, m *run.Message) []byte {
 	case m.Advanced != nil:
 		body := intwire.AppendUint(intwire.AppendUint(space[0][:0], 1, m.Advanced.Number), 2, m.Advanced.Advance)
 		if m.Advanced.Err != nil {
-			body = intwire.AppendMessage(body, 3, event.AppendError(nil, m.Advanced.Err))
+			body = intwire.AppendMessage(body, 3, errorwire.Append(nil, m.Advanced.Err))
 		}
 		body = intwire.AppendUint(body, 4, uint64(m.Advanced.Revision))
 		item = intwire.AppendMessage(space[1][:0], 3, body)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 )
 
 // CodeHeader has edri's own code in an error of any protocol, whose statuses each stand for several.
@@ -89,7 +90,7 @@ func RPC(e *event.Error) *connect.Error {
 	out.Meta().Set(CodeHeader, string(e.Code))
 	challenge(out.Meta(), e.Code)
 	message := &edriv1.Error{}
-	if err := proto.Unmarshal(event.AppendError(nil, e), message); err == nil {
+	if err := proto.Unmarshal(errorwire.Append(nil, e), message); err == nil {
 		if detail, err := connect.NewErrorDetail(message); err == nil {
 			out.AddDetail(detail)
 		}

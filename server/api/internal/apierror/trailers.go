@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 )
 
 // maxTrailers is how many bytes an error may have over gRPC, which puts it into trailers:
@@ -49,5 +50,5 @@ func trailerBytes(e *event.Error) int {
 			escaped += 2
 		}
 	}
-	return len(text) + escaped + (len(text)+len(event.AppendError(nil, e)))*4/3
+	return len(text) + escaped + (len(text)+len(errorwire.Append(nil, e)))*4/3
 }

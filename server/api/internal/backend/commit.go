@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/workflows/engine"
@@ -99,7 +100,7 @@ func ResultError(result []byte) error {
 	if failure == nil {
 		return nil
 	}
-	e, err := event.DecodeError(failure)
+	e, err := errorwire.Decode(failure)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/server/api/internal/auth"
 )
 
@@ -146,7 +147,7 @@ func (s *Service) LeaderError(ctx context.Context, err error) error {
 	case err == nil:
 		return nil
 	case detail != nil:
-		own, err := event.DecodeError(detail)
+		own, err := errorwire.Decode(detail)
 		if err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/crontab"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -33,7 +34,7 @@ func checkSchedule(op uint32, body []byte, stored Stored) error {
 	if fired > 0 && isChanged && wire.Find(body, scheduleLimitCounts).Value == 0 {
 		return event.Errorf(event.CodeInvalid, "schedule %s has fired %s, so the new limit %d can mean two things; "+
 			"set limit_counts (--limit-counts) to in_all if the limit includes these fires, or to from_now for %[3]d more fires",
-			name, event.FormatCount(int(fired), "time"), spec.GetLimit())
+			name, plural.Count(int(fired), "time"), spec.GetLimit())
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/run/unfinished"
@@ -154,7 +155,7 @@ func (c *cutCheck) add(at event.Revision, e *event.Event) error {
 		}
 	case kind == run.KindUnhandled && c.older && jsonread.TextIn(e.Data, "kind") == run.UnhandledPassed:
 		// The retry cannot leave these signals out, because they may be in the part of the history that it keeps.
-		passed := event.FormatCount(jsonread.NumberOf(jsonread.Member(e.Data, "data").Raw, "count"), "unread signal", "unread signals")
+		passed := plural.Count(jsonread.NumberOf(jsonread.Member(e.Data, "data").Raw, "count"), "unread signal", "unread signals")
 		c.risk(run.RiskRepeat, c.r, "run %s has passed %s to a later run, and could handle each a second time with new idempotency keys", c.r.Name(), passed)
 	case harmless[kind]:
 	case outcomes[kind], openings[kind] != "":

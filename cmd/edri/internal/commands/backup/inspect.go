@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/backups"
 	"github.com/edri-io/edri/server/explain"
 )
@@ -66,11 +67,11 @@ func inspect(ctx context.Context, a *app.App, path, keyFile string) error {
 	} else {
 		fmt.Fprintf(table, "epoch\t%s\n", i.Epoch)
 		fmt.Fprintf(table, "applied\tindex %d, term %d\n", i.Index, i.Term)
-		fmt.Fprintf(table, "positions\t%d to %d, %s\n", i.First, i.Last, event.FormatCount(i.Events, "event"))
+		fmt.Fprintf(table, "positions\t%d to %d, %s\n", i.First, i.Last, plural.Count(i.Events, "event"))
 	}
 	if l := i.RaftLog; l != nil {
 		fmt.Fprintf(table, "raft log\tindex %d to %d, current term %d, %s in %s%s\n",
-			l.First, l.Last, l.Term, output.Mebibytes(l.Bytes), event.FormatCount(l.Segments, "segment"), map[bool]string{true: ", torn at its end"}[l.Torn])
+			l.First, l.Last, l.Term, output.Mebibytes(l.Bytes), plural.Count(l.Segments, "segment"), map[bool]string{true: ", torn at its end"}[l.Torn])
 	}
 	for _, m := range i.Members {
 		fmt.Fprintf(table, "member\t%s at %s%s\n", explain.Printable(m.ServerID), explain.Printable(m.RaftAddress), map[bool]string{false: ", no voter"}[m.Voter])
@@ -110,7 +111,7 @@ func intactEvents(segments []backups.InspectedSegment) (first, last event.Positi
 func writeUnknownState(table io.Writer, i backups.Inspection) {
 	positions := "unknown"
 	if i.Events > 0 {
-		positions = fmt.Sprintf("%d to %d, %s in intact files", i.First, i.Last, event.FormatCount(i.Events, "event"))
+		positions = fmt.Sprintf("%d to %d, %s in intact files", i.First, i.Last, plural.Count(i.Events, "event"))
 	}
 	fmt.Fprintf(table, "epoch\tunknown\napplied\tunknown\npositions\t%s\n", positions)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -87,7 +88,7 @@ func writeAlarms(a *app.App, nodes []explain.Node, dead []client.SubscriptionInf
 		fmt.Fprintf(&out, "DEAD LETTERS: %s: %s\n%s", explain.Printable(alarm.Text), alarm.Command, seePage(alarm))
 	}
 	if others := len(dead) - maxDeadTold; others > 0 {
-		fmt.Fprintf(&out, "DEAD LETTERS: %s some: edri subscriptions ls --failing\n", event.FormatCount(others, "more subscription has", "more subscriptions have"))
+		fmt.Fprintf(&out, "DEAD LETTERS: %s some: edri subscriptions ls --failing\n", plural.Count(others, "more subscription has", "more subscriptions have"))
 	}
 	_, err := fmt.Fprint(a.Stdout, out.String())
 	return output.WrapWrite(err)
@@ -109,7 +110,7 @@ func checkNodes(nodes []explain.Node) error {
 		}
 	}
 	if alarms := explain.Alarms(nodes); len(alarms) > 0 {
-		found = append(found, "it has "+event.FormatCount(len(alarms), "alarm"))
+		found = append(found, "it has "+plural.Count(len(alarms), "alarm"))
 	}
 	if len(found) > 0 {
 		return fmt.Errorf("%w: %s", app.ErrUnhealthy, strings.Join(found, "; "))

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -114,7 +115,7 @@ func cancelDelayed(ctx context.Context, a *app.App, q client.DelayedQuery) error
 		}
 		switch {
 		case err != nil:
-			return fmt.Errorf("%s canceled: %w", event.FormatCount(canceled, "delayed event"), err)
+			return fmt.Errorf("%s canceled: %w", plural.Count(canceled, "delayed event"), err)
 		case waited:
 			canceled++
 			last = d.Event
@@ -126,5 +127,5 @@ func cancelDelayed(ctx context.Context, a *app.App, q client.DelayedQuery) error
 }
 
 func writeCanceledDelayed(a *app.App, n int) error {
-	return a.WriteDone(map[string]int{"canceled": n}, "%s canceled", event.FormatCount(n, "delayed event"))
+	return a.WriteDone(map[string]int{"canceled": n}, "%s canceled", plural.Count(n, "delayed event"))
 }

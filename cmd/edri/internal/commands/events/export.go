@@ -17,8 +17,8 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 )
 
@@ -171,7 +171,7 @@ func exportEvents(ctx context.Context, a *app.App, store objects.Store, cfg expo
 		events += file.Events
 		err := out.Item(
 			func(b []byte) ([]byte, error) {
-				return fmt.Appendf(b, "%s  %s", file.Name, event.FormatCount(file.Events, "event")), nil
+				return fmt.Appendf(b, "%s  %s", file.Name, plural.Count(file.Events, "event")), nil
 			},
 			func(b []byte) ([]byte, error) { return output.AppendJSONLine(b, file) },
 		)
@@ -182,7 +182,7 @@ func exportEvents(ctx context.Context, a *app.App, store objects.Store, cfg expo
 		err = cmp.Or(err, out.Close())
 	}
 	if err == nil {
-		a.Note(fmt.Sprintf("exported %s in %s, up to position %d", event.FormatCount(events, "event"), event.FormatCount(out.Count, "file"), through))
+		a.Note(fmt.Sprintf("exported %s in %s, up to position %d", plural.Count(events, "event"), plural.Count(out.Count, "file"), through))
 	}
 	return err
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/export"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -50,5 +50,5 @@ func repairExport(ctx context.Context, a *app.App, cmd *cobra.Command, place str
 	if err != nil {
 		return err
 	}
-	return a.WriteDone(done, "checked %s, repaired %d", event.FormatCount(done.Files, "file"), done.Repaired)
+	return a.WriteDone(done, "checked %s, repaired %d", plural.Count(done.Files, "file"), done.Repaired)
 }

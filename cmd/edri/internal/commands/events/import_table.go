@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/importer"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/edri/internal/table"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -84,7 +84,7 @@ func previewImport(ctx context.Context, a *app.App, cfg importer.Config) error {
 	}
 	err = p.Refusal
 	if p.Bad > 0 {
-		err = errors.New(event.FormatCount(p.Bad, "bad row"))
+		err = errors.New(plural.Count(p.Bad, "bad row"))
 	}
 	if a.Output != output.Text {
 		return cmp.Or(a.WriteJSON(p), err)
@@ -100,6 +100,6 @@ func previewImport(ctx context.Context, a *app.App, cfg importer.Config) error {
 	if p.First != nil {
 		fmt.Fprintf(out, "\nfirst event: %s\n", explain.Printable(string(p.First)))
 	}
-	fmt.Fprintf(out, "%s, %d bad; nothing was stored\n", event.FormatCount(p.Rows, "row"), p.Bad)
+	fmt.Fprintf(out, "%s, %d bad; nothing was stored\n", plural.Count(p.Rows, "row"), p.Bad)
 	return cmp.Or(output.WrapWrite(out.Flush()), err)
 }

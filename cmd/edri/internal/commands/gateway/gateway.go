@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/server/explain"
 )
@@ -73,7 +74,7 @@ func writeFaults(a *app.App, dir string, err error) error {
 	if err != nil {
 		return output.WrapWrite(err)
 	}
-	return event.Errorf(event.CodeInvalid, "%s has %s", dir, event.FormatCount(len(faults), "mistake"))
+	return event.Errorf(event.CodeInvalid, "%s has %s", dir, plural.Count(len(faults), "mistake"))
 }
 
 // newSites has the example site, and the files that a login adds or replaces.

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -112,9 +113,9 @@ func writeLink(a *app.App, l client.Link) error {
 	flow := func(name string, f client.LinkFlow) {
 		row(name, fmt.Sprintf("up to position %d of %d", f.Cursor, f.End))
 		if f.Behind > 0 {
-			row("  behind", event.FormatCount(f.Behind, "position")+", "+formatLag(f.Lag))
+			row("  behind", plural.Count(f.Behind, "position")+", "+formatLag(f.Lag))
 		}
-		row("  copied", fmt.Sprintf("%s in %s, lately %.0f a second", event.FormatCount(f.Events, "event"), event.FormatCount(f.Bytes, "byte"), f.Rate))
+		row("  copied", fmt.Sprintf("%s in %s, lately %.0f a second", plural.Count(f.Events, "event"), plural.Count(f.Bytes, "byte"), f.Rate))
 		if r := f.Refused; r != nil {
 			row("  refused", fmt.Sprintf("position %d, type %s, source %s, id %s: %s", r.Position, r.Type, r.Source, r.ID, r.Reason))
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -59,7 +60,7 @@ func showRequest(ctx context.Context, a *app.App, id client.RequestID) error {
 			return err
 		}
 		if a.Output == output.Text {
-			_, err := fmt.Fprintf(a.Stdout, "%s, %s, until %s\n", o.State, event.FormatCount(len(o.Responses), "response"), explain.Time(o.Deadline))
+			_, err := fmt.Fprintf(a.Stdout, "%s, %s, until %s\n", o.State, plural.Count(len(o.Responses), "response"), explain.Time(o.Deadline))
 			return output.WrapWrite(err)
 		}
 		responses := []json.RawMessage{}

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/base/zones"
 	"github.com/edri-io/edri/server/explain"
@@ -55,7 +56,7 @@ func previewCommand(a *app.App) *cobra.Command {
 			}
 			if len(args) == 1 {
 				if s, err := c.Schedule(ctx, args[0], client.Linearizable); err == nil && s.Spec.Limit != 0 && s.Left < uint64(len(times)) {
-					a.Warn(warnings.ScheduleEnded, "the schedule's limit allows only "+event.FormatCount(int(s.Left), "more fire"))
+					a.Warn(warnings.ScheduleEnded, "the schedule's limit allows only "+plural.Count(int(s.Left), "more fire"))
 				}
 			}
 			return writeTimes(a, times, spec.Zone)

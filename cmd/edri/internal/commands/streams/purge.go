@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 func purgeCommand(a *app.App) *cobra.Command {
@@ -103,11 +104,11 @@ func purgeStreams(ctx context.Context, a *app.App, prefix string) error {
 	defer c.Close()
 	purged, err := c.PurgeStreams(ctx, prefix)
 	if err != nil {
-		return fmt.Errorf("%s purged: %w", event.FormatCount(purged, "stream"), err)
+		return fmt.Errorf("%s purged: %w", plural.Count(purged, "stream"), err)
 	}
 	return writePurged(a, purged)
 }
 
 func writePurged(a *app.App, streams int) error {
-	return a.WriteDone(map[string]int{"purged": streams}, "%s purged", event.FormatCount(streams, "stream"))
+	return a.WriteDone(map[string]int{"purged": streams}, "%s purged", plural.Count(streams, "stream"))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -58,7 +59,7 @@ func appendDeadLine(b []byte, d client.DeadLetter) []byte {
 	if n := len(d.Attempts); n > 0 {
 		reason = d.Attempts[n-1].Reason
 	}
-	b = fmt.Appendf(b, "%d  %s  %s  %s  ", d.Position, explain.Time(d.Stamp), event.FormatCount(len(d.Attempts), "attempt"), explain.Preview([]byte(reason)))
+	b = fmt.Appendf(b, "%d  %s  %s  %s  ", d.Position, explain.Time(d.Stamp), plural.Count(len(d.Attempts), "attempt"), explain.Preview([]byte(reason)))
 	if d.Hidden {
 		return append(b, "(you may not read the event)"...)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -53,12 +53,12 @@ func subscriptionBacklog(name string) app.LookAhead {
 		found.Value = map[string]any{"name": name, "backlog": events, "more": more, "dead": s.Dead, "members": s.Members}
 		if events > 0 || more || s.Dead > 0 {
 			found.Lines = append(found.Lines, fmt.Sprintf("the backlog of subscription %s goes with it: %s that it has not handled, and %s",
-				name, explain.EventCount(events, more), event.FormatCount(s.Dead, "dead letter")))
+				name, explain.EventCount(events, more), plural.Count(s.Dead, "dead letter")))
 		}
 		if s.Members > 0 && s.Target.IsZero() {
 			found.Lines = append(found.Lines, fmt.Sprintf(
 				"subscription %s has %s; a program that creates it again may handle the whole history again, with new effect ids",
-				name, event.FormatCount(s.Members, "member")))
+				name, plural.Count(s.Members, "member")))
 		}
 		return found, nil
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -112,10 +112,10 @@ func retryWithAnswers(ctx context.Context, a *app.App, c *client.Client, run cli
 func retryDiverged(ctx context.Context, a *app.App, c *client.Client, workflow string) error {
 	retried, refused, err := explain.RetryDiverged(ctx, c, workflow)
 	if len(refused) > 0 {
-		fmt.Fprintf(a.Stderr, "%s paused; for example, %s\n", event.FormatCount(len(refused), "run stays", "runs stay"), refused[0])
+		fmt.Fprintf(a.Stderr, "%s paused; for example, %s\n", plural.Count(len(refused), "run stays", "runs stay"), refused[0])
 	}
 	if retried > 0 {
-		fmt.Fprintln(a.Stderr, event.FormatCount(retried, "paused run tries", "paused runs try"), "again")
+		fmt.Fprintln(a.Stderr, plural.Count(retried, "paused run tries", "paused runs try"), "again")
 	}
 	return err
 }

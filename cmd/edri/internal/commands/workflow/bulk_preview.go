@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -39,7 +40,7 @@ func previewBulk(ctx context.Context, a *app.App, c *client.Client, b workflows.
 	line := func(format string, args ...any) {
 		text.WriteString(explain.Printable(fmt.Sprintf(format, args...)) + "\n")
 	}
-	line("%s selected. Nothing was changed.", event.FormatCount(p.Runs, "run is", "runs are"))
+	line("%s selected. Nothing was changed.", plural.Count(p.Runs, "run is", "runs are"))
 	for _, fact := range explain.BulkFacts(b, p) {
 		line("%s", fact.Text)
 	}
@@ -51,15 +52,15 @@ func previewBulk(ctx context.Context, a *app.App, c *client.Client, b workflows.
 		if step.NewID {
 			key = "a new idempotency key, so its work is done again"
 		}
-		line("Step %s would run again in %s, with %s.", step.Name, event.FormatCount(step.Runs, "run"), key)
+		line("Step %s would run again in %s, with %s.", step.Name, plural.Count(step.Runs, "run"), key)
 	}
 	var unaccepted workflows.Risks
 	for _, risk := range p.Risks {
-		line("%s the risk %s. For example: %s.", event.FormatCount(risk.Runs, "run has", "runs have"), risk.Example.Kind, risk.Example.Why)
+		line("%s the risk %s. For example: %s.", plural.Count(risk.Runs, "run has", "runs have"), risk.Example.Kind, risk.Example.Why)
 		unaccepted |= risk.Example.Kind &^ b.Accept
 	}
 	if p.Skipped > 0 {
-		line("%s would be skipped, unless you add --accept %s.", event.FormatCount(p.Skipped, "run"), unaccepted)
+		line("%s would be skipped, unless you add --accept %s.", plural.Count(p.Skipped, "run"), unaccepted)
 	}
 	if p.Runs > 0 {
 		b.Cutoff = p.Cutoff

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows"
 )
@@ -40,7 +40,7 @@ func unreadSignalWarnings(ctx context.Context, c *client.Client, r client.Run) [
 	if unread == 0 {
 		return nil
 	}
-	count := event.FormatCount(unread, "unread signal", "unread signals")
+	count := plural.Count(unread, "unread signal", "unread signals")
 	return []string{fmt.Sprintf("run %s has left %s; its history is in the stream %s", r.ID, count, workflows.HistoryStream(r.ID))}
 }
 

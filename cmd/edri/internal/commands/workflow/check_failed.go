@@ -7,8 +7,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/warnings"
 )
 
@@ -29,7 +29,7 @@ func exportFailedRuns(ctx context.Context, a *app.App, dir string, limit uint64,
 func warnOfFailedRuns(a *app.App, differences []string) {
 	const most = 10
 	if more := len(differences) - most; more > 0 {
-		differences = append(differences[:most], fmt.Sprint("failed runs differ from this code in ", event.FormatCount(more, "more way")))
+		differences = append(differences[:most], fmt.Sprint("failed runs differ from this code in ", plural.Count(more, "more way")))
 	}
 	a.Warn(warnings.FailedRunDiffers, differences...)
 }

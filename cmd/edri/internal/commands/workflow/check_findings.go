@@ -6,7 +6,7 @@ import (
 	"regexp"
 
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 )
 
 // numbersOfRun matches the numbers in which the equal findings of two runs differ.
@@ -40,7 +40,7 @@ func (f *findings) lines() (lines []string) {
 	for _, g := range f.groups {
 		runs := g.run
 		if g.others > 0 {
-			runs += " and " + event.FormatCount(g.others, "other run")
+			runs += " and " + plural.Count(g.others, "other run")
 		}
 		lines = append(lines, runs+": "+g.text)
 	}

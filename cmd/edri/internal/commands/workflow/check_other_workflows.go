@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
@@ -52,5 +52,5 @@ func (o *otherWorkflows) note(path string) (bool, error) {
 // String counts the runs, and names their workflows.
 func (o *otherWorkflows) String() string {
 	names := strings.Join(slices.Sorted(maps.Keys(o.names)), ", ")
-	return fmt.Sprintf("%s of workflows that the program lacks (%s)", event.FormatCount(o.runs, "run"), explain.Printable(names))
+	return fmt.Sprintf("%s of workflows that the program lacks (%s)", plural.Count(o.runs, "run"), explain.Printable(names))
 }

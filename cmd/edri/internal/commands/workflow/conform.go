@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/sdk/conformance/driver"
 	"github.com/edri-io/edri/server/explain"
@@ -90,7 +90,7 @@ func playScenarios(ctx context.Context, a *app.App, cfg driver.Config) error {
 			failed++
 		}
 		text := func(b []byte) ([]byte, error) {
-			b = fmt.Appendf(b, "%s  %-6s  %s, %s", verdict, r.Mode, r.Scenario, event.FormatCount(r.Plays, "play"))
+			b = fmt.Appendf(b, "%s  %-6s  %s, %s", verdict, r.Mode, r.Scenario, plural.Count(r.Plays, "play"))
 			for line := range strings.Lines(r.Error) {
 				b = fmt.Appendf(b, "\n      %s", explain.Printable(strings.TrimSuffix(line, "\n")))
 			}

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
@@ -114,7 +115,7 @@ func writeFailureNotes(a *app.App, f client.Failures) {
 		listed += g.Runs
 	}
 	if all > listed {
-		fmt.Fprintln(a.Stderr, event.FormatCount(all-listed, "more run is", "more runs are"), "in smaller groups")
+		fmt.Fprintln(a.Stderr, plural.Count(all-listed, "more run is", "more runs are"), "in smaller groups")
 	}
 	for _, n := range f.Forgotten {
 		w := explain.ForgottenWarning(n)

@@ -18,9 +18,9 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/server/testnode"
@@ -185,7 +185,7 @@ func tellReplayed(a *app.App, dir string, replayed map[string]run.CheckResult, r
 		return err
 	}
 	if answered > 0 {
-		fmt.Fprintf(a.Stderr, "%s on an answer about a changed call; 'edri workflow answer TYPE' lists the answers\n", event.FormatCount(answered, "run relies", "runs rely"))
+		fmt.Fprintf(a.Stderr, "%s on an answer about a changed call; 'edri workflow answer TYPE' lists the answers\n", plural.Count(answered, "run relies", "runs rely"))
 	}
 	advice := ""
 	switch {
@@ -195,23 +195,23 @@ func tellReplayed(a *app.App, dir string, replayed map[string]run.CheckResult, r
 		advice = fmt.Sprintf("\nto pass over %s, give --only-served", others)
 	}
 	if bad > 0 {
-		return app.KeepLines(fmt.Errorf("%s cannot continue with this code, %d can%s", event.FormatCount(bad, "run"), good, advice))
+		return app.KeepLines(fmt.Errorf("%s cannot continue with this code, %d can%s", plural.Count(bad, "run"), good, advice))
 	}
 	warnOfFailedRuns(a, differences.lines())
 	if changed > 0 && !check.allowChanged {
-		return fmt.Errorf("%s would continue with other inputs than recorded; if you meant that, give --allow-changed-inputs", event.FormatCount(changed, "run"))
+		return fmt.Errorf("%s would continue with other inputs than recorded; if you meant that, give --allow-changed-inputs", plural.Count(changed, "run"))
 	}
 	if a.Output != output.Text {
 		return nil
 	}
-	_, err = fmt.Fprintf(a.Stdout, "%s can go on\n", event.FormatCount(good, "run"))
+	_, err = fmt.Fprintf(a.Stdout, "%s can go on\n", plural.Count(good, "run"))
 	return output.WrapWrite(err)
 }
 
 // tellKept tells which histories are kept: people how many.
 func tellKept(a *app.App, runs map[string]client.RunID) error {
 	if a.Output == output.Text {
-		_, err := fmt.Fprintf(a.Stdout, "%s\n", event.FormatCount(len(runs), "history", "histories"))
+		_, err := fmt.Fprintf(a.Stdout, "%s\n", plural.Count(len(runs), "history", "histories"))
 		return output.WrapWrite(err)
 	}
 	out := output.NewListWriter(a.Stdout, a.Output)

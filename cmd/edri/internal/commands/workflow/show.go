@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
@@ -217,12 +217,12 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 		}
 		row("worker", fmt.Sprintf("none has version %d of %s: %s", r.Version, r.Type, how))
 	}
-	row("events", fmt.Sprintf("%d in %s", r.Events, event.FormatCount(r.Advance, "commit")))
+	row("events", fmt.Sprintf("%d in %s", r.Events, plural.Count(r.Advance, "commit")))
 	if r.Events >= longHistory {
 		row("", "the history is long (the limit is 50,000 events): use continue-as-new")
 	}
 	if r.Unread > 0 {
-		row("has not taken", event.FormatCount(r.Unread, "entry", "entries")+" (signals, updates, answers) that have come")
+		row("has not taken", plural.Count(r.Unread, "entry", "entries")+" (signals, updates, answers) that have come")
 	}
 	for _, group := range workflows.GroupUnfinished(r.Unfinished) {
 		for _, u := range group.Work {

@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -115,7 +115,7 @@ func changeVersions(ctx context.Context, a *app.App, c *client.Client, workflow 
 		}
 		done.Moved = &moved
 		if a.Output == output.Text {
-			_, err := fmt.Fprintf(a.Stdout, "%s moved from version %d\n", event.FormatCount(moved, "run"), f.move)
+			_, err := fmt.Fprintf(a.Stdout, "%s moved from version %d\n", plural.Count(moved, "run"), f.move)
 			return output.WrapWrite(err)
 		}
 	}

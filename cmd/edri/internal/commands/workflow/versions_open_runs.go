@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
@@ -79,7 +79,7 @@ func (s staying) explain(to io.Writer, w *client.WorkflowVersions, v client.Vers
 		if runs == 0 {
 			return
 		}
-		count := event.FormatCount(runs, "run")
+		count := plural.Count(runs, "run")
 		if v.Running > maxExamined {
 			count = "at least " + count
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/base/plural"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -277,7 +278,7 @@ func keepsText(age time.Duration, count uint64) string {
 	if count == 0 {
 		return event.FormatDays(age)
 	}
-	return fmt.Sprintf("%s, %s", event.FormatDays(age), event.FormatCount(count, "run"))
+	return fmt.Sprintf("%s, %s", event.FormatDays(age), plural.Count(count, "run"))
 }
 
 type definitionJSON struct {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
@@ -45,7 +46,7 @@ func commitMany(ctx context.Context, s *backend.Service, f *commitsFrame) (*resu
 	var frame []byte
 	for i, a := range answers {
 		if a.Err != nil {
-			refusal := event.AppendError(nil, s.Failures.Public(ctx, a.Err))
+			refusal := errorwire.Append(nil, s.Failures.Public(ctx, a.Err))
 			a.Result = wire.AppendOpenResult(nil, first.Session, first.Sequence+uint64(i), refusal)
 		} else if err := backend.ResultError(a.Result); err != nil {
 			auth.CallerOf(ctx).Refused(event.AsError(err))

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
@@ -109,7 +110,7 @@ func (c *commitStream) submit(ctx context.Context, frame []byte) error {
 func (c *commitStream) done(id rpc.CommitID, arrived time.Time, result []byte, err *event.Error) {
 	c.mu.Lock()
 	if err != nil {
-		open := wire.AppendOpenResult(nil, id.Session, id.Sequence, event.AppendError(nil, err))
+		open := wire.AppendOpenResult(nil, id.Session, id.Sequence, errorwire.Append(nil, err))
 		c.out = wire.AppendFrameResult(c.out, open)
 	} else {
 		c.out = wire.AppendFrameResult(c.out, c.limit.FitResult(result, id))

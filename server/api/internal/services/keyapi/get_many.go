@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/managers/kv"
 	"github.com/edri-io/edri/server/api/internal/apierror"
@@ -112,7 +113,7 @@ func (g *getMany) add(r *kv.Reader, k keyPlace) (err error) {
 	if !errors.As(err, &own) {
 		return err
 	}
-	g.entry = event.AppendError(g.entry[:0], own)
+	g.entry = errorwire.Append(g.entry[:0], own)
 	g.response = wire.AppendFoundError(g.response, g.entry)
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
@@ -149,7 +150,7 @@ func pushLink(ctx context.Context, s *backend.Service, stream *connect.BidiStrea
 			for r := next(); r != nil; r = next() {
 				var frame []byte
 				if r.err != nil {
-					frame = wire.AppendMessage(nil, 1, event.AppendError(nil, s.Failures.Public(ctx, r.err)))
+					frame = wire.AppendMessage(nil, 1, errorwire.Append(nil, s.Failures.Public(ctx, r.err)))
 				}
 				if err := send(frame); err != nil {
 					return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
-	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
@@ -107,7 +107,7 @@ func (c *callStream) answer(ctx context.Context, call wire.Call) {
 	}
 	c.mu.Lock()
 	if err != nil {
-		c.out = wire.AppendCallError(c.out, call.ID, event.AppendError(nil, c.service.Failures.Public(ctx, err)))
+		c.out = wire.AppendCallError(c.out, call.ID, errorwire.Append(nil, c.service.Failures.Public(ctx, err)))
 	} else {
 		c.out = wire.AppendCallOutcome(c.out, call.ID, outcome.Bytes)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/abort"
+	"github.com/edri-io/edri/internal/format/errorwire"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/worker/foreign"
@@ -190,7 +191,7 @@ func (d *deliverStream) settle(ctx context.Context, list []wire.Settling) error 
 func (d *deliverStream) done(id uint64, result []byte, err *event.Error) {
 	var failure []byte
 	if err != nil {
-		result, failure = nil, event.AppendError(nil, err)
+		result, failure = nil, errorwire.Append(nil, err)
 	}
 	d.mu.Lock()
 	d.results = wire.AppendSettled(d.results, id, result, failure)

@@ -1,10 +1,13 @@
-package event
+package errorwire
 
 import (
 	"math"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // Field numbers of edri.v1.Error and edri.v1.Violation.
@@ -29,24 +32,24 @@ const (
 // maxErrorDepth bounds errors inside violations inside errors. edri nests once.
 const maxErrorDepth = 4
 
-// AppendError appends the bytes of message edri.v1.Error to dst.
-func AppendError(dst []byte, e *Error) []byte {
-	dst = appendString(dst, errorCode, string(e.Code))
-	dst = appendString(dst, errorMessage, e.Message)
-	dst = appendString(dst, errorStream, e.Stream)
-	dst = appendUint(dst, errorExpected, protowire.EncodeZigZag(int64(e.Expected)))
-	dst = appendUint(dst, errorActual, uint64(e.Actual))
-	dst = appendUint(dst, errorPosition, uint64(e.Position))
-	dst = appendUint(dst, errorSize, uint64(e.Size))
-	dst = appendUint(dst, errorMax, uint64(e.Max))
-	dst = appendUint(dst, errorFirst, uint64(e.First))
-	dst = appendString(dst, errorLeader, e.Leader)
-	dst = appendUint(dst, errorRetryAfter, uint64(e.RetryAfter))
+// Append appends the bytes of message edri.v1.Error to dst.
+func Append(dst []byte, e *event.Error) []byte {
+	dst = wire.AppendBytes(dst, errorCode, string(e.Code))
+	dst = wire.AppendBytes(dst, errorMessage, e.Message)
+	dst = wire.AppendBytes(dst, errorStream, e.Stream)
+	dst = wire.AppendUint(dst, errorExpected, protowire.EncodeZigZag(int64(e.Expected)))
+	dst = wire.AppendUint(dst, errorActual, uint64(e.Actual))
+	dst = wire.AppendUint(dst, errorPosition, uint64(e.Position))
+	dst = wire.AppendUint(dst, errorSize, uint64(e.Size))
+	dst = wire.AppendUint(dst, errorMax, uint64(e.Max))
+	dst = wire.AppendUint(dst, errorFirst, uint64(e.First))
+	dst = wire.AppendBytes(dst, errorLeader, e.Leader)
+	dst = wire.AppendUint(dst, errorRetryAfter, uint64(e.RetryAfter))
 	for _, v := range e.Violations {
-		body := appendUint(nil, violationOp, uint64(v.Op))
+		body := wire.AppendUint(nil, violationOp, uint64(v.Op))
 		if v.Err != nil {
 			body = protowire.AppendTag(body, violationError, protowire.BytesType)
-			body = protowire.AppendBytes(body, AppendError(nil, v.Err))
+			body = protowire.AppendBytes(body, Append(nil, v.Err))
 		}
 		dst = protowire.AppendTag(dst, errorViolations, protowire.BytesType)
 		dst = protowire.AppendBytes(dst, body)
@@ -54,42 +57,42 @@ func AppendError(dst []byte, e *Error) []byte {
 	return dst
 }
 
-// DecodeError reads the bytes of message edri.v1.Error. Fields that it does not know are skipped,
+// Decode reads the bytes of message edri.v1.Error. Fields that it does not know are skipped,
 // so that an older client understands a newer server.
-func DecodeError(b []byte) (*Error, error) {
+func Decode(b []byte) (*event.Error, error) {
 	return decodeError(b, 0)
 }
 
-func decodeError(b []byte, depth int) (*Error, error) {
+func decodeError(b []byte, depth int) (*event.Error, error) {
 	if depth == maxErrorDepth {
-		return nil, Errorf(CodeInvalid, "error: nested more than %d deep", maxErrorDepth)
+		return nil, event.Errorf(event.CodeInvalid, "error: nested more than %d deep", maxErrorDepth)
 	}
-	e := &Error{}
+	e := &event.Error{}
 	for len(b) > 0 {
 		num, number, body, n := consumeField(b)
 		if n < 0 {
-			return nil, Errorf(CodeInvalid, "error: malformed protobuf")
+			return nil, event.Errorf(event.CodeInvalid, "error: malformed protobuf")
 		}
 		b = b[n:]
 		switch num {
 		case errorCode:
-			e.Code = Code(body)
+			e.Code = event.Code(body)
 		case errorMessage:
 			e.Message = string(body)
 		case errorStream:
 			e.Stream = string(body)
 		case errorExpected:
-			e.Expected = Expected(protowire.DecodeZigZag(number))
+			e.Expected = event.Expected(protowire.DecodeZigZag(number))
 		case errorActual:
-			e.Actual = Revision(number)
+			e.Actual = event.Revision(number)
 		case errorPosition:
-			e.Position = Position(number)
+			e.Position = event.Position(number)
 		case errorSize:
 			e.Size = int64(number)
 		case errorMax:
 			e.Max = int64(number)
 		case errorFirst:
-			e.First = Position(number)
+			e.First = event.Position(number)
 		case errorLeader:
 			e.Leader = string(body)
 		case errorRetryAfter:
@@ -105,30 +108,30 @@ func decodeError(b []byte, depth int) (*Error, error) {
 	return e, nil
 }
 
-func decodeViolation(b []byte, depth int) (Violation, error) {
-	var v Violation
+func decodeViolation(b []byte, depth int) (event.Violation, error) {
+	var v event.Violation
 	for len(b) > 0 {
 		num, number, body, n := consumeField(b)
 		if n < 0 {
-			return Violation{}, Errorf(CodeInvalid, "violation: malformed protobuf")
+			return event.Violation{}, event.Errorf(event.CodeInvalid, "violation: malformed protobuf")
 		}
 		b = b[n:]
 		switch num {
 		case violationOp:
 			if number > math.MaxUint32 {
-				return Violation{}, Errorf(CodeInvalid, "violation: op %d has more than 32 bits", number)
+				return event.Violation{}, event.Errorf(event.CodeInvalid, "violation: op %d has more than 32 bits", number)
 			}
 			v.Op = int(number)
 		case violationError:
 			err, bad := decodeError(body, depth+1)
 			if bad != nil {
-				return Violation{}, bad
+				return event.Violation{}, bad
 			}
 			v.Err = err
 		}
 	}
 	if v.Err == nil {
-		v.Err = &Error{}
+		v.Err = &event.Error{}
 	}
 	return v, nil
 }
@@ -154,22 +157,4 @@ func consumeField(b []byte) (num protowire.Number, number uint64, body []byte, n
 		return 0, 0, nil, m
 	}
 	return num, number, body, n + m
-}
-
-// appendString appends a string field, and nothing for the empty string.
-func appendString(dst []byte, num protowire.Number, s string) []byte {
-	if s == "" {
-		return dst
-	}
-	dst = protowire.AppendTag(dst, num, protowire.BytesType)
-	return protowire.AppendString(dst, s)
-}
-
-// appendUint appends a varint field, and nothing for 0.
-func appendUint(dst []byte, num protowire.Number, v uint64) []byte {
-	if v == 0 {
-		return dst
-	}
-	dst = protowire.AppendTag(dst, num, protowire.VarintType)
-	return protowire.AppendVarint(dst, v)
 }
