@@ -36,7 +36,7 @@ type ban struct{ from, to, why string }
 const (
 	nodeFolders   = "store log/... core/... consensus/... router/... managers/kv managers/push cron/... workflows/engine/... server/..."
 	stateMachines = "core/... router router/internal/... router/links router/tunnels managers/kv cron/... workflows/engine/..."
-	usersPackages = "client decider gateway traces"
+	usersPackages = "managers workflows client decider gateway traces"
 )
 
 var bans = []ban{
@@ -119,6 +119,7 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{dir: "store", imports: []string{"testing/fstest"}},
 		{dir: "internal/fault", imports: []string{"github.com/spf13/pflag"}},
 		{dir: "internal/frames", imports: []string{module + "/schema"}},
+		{dir: "core/timers", imports: []string{module + "/managers"}},
 		{dir: "api/edriv1/wire", imports: []string{module + "/server/api"}},
 		{dir: "managers", imports: []string{module + "/managers/kv"}},
 		{dir: "core/timers", imports: []string{module + "/router"}},

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edri-io/edri/internal/base/jsonwalk"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/managers"
-	"github.com/edri-io/edri/workflows/internal/jsonvalue"
 	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
@@ -111,11 +111,11 @@ const maxResultNesting = 499
 
 // checkNesting pauses the run at a step whose result the cluster would refuse as nested too deeply.
 func (a *attempt) checkNesting(result json.RawMessage) error {
-	if len(result) <= 2*maxResultNesting || jsonvalue.Nesting(result) <= maxResultNesting {
+	if len(result) <= 2*maxResultNesting || jsonwalk.Depth(result) <= maxResultNesting {
 		return nil
 	}
 	return run.RefusedResult{Err: run.Invalid("result of step %s: arrays and objects nest %d levels deep, and the limit is %d; return a flatter value, or a string",
-		a.Call.Name, jsonvalue.Nesting(result), maxResultNesting)}
+		a.Call.Name, jsonwalk.Depth(result), maxResultNesting)}
 }
 
 // warnIfShutDown is called when a step returns a result. If a shutdown has interrupted the step, the result may cover

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/jsonwalk"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/internal/format/run"
@@ -40,7 +41,7 @@ func Heartbeat(ctx context.Context, details any) error {
 	if err := a.checkSent("details of a heartbeat", details, lossless.OwnType); err != nil {
 		return err
 	}
-	if depth := jsonvalue.Nesting(data); depth > maxHeartbeatNesting {
+	if depth := jsonwalk.Depth(data); depth > maxHeartbeatNesting {
 		return run.Invalid("details of a heartbeat: arrays and objects nest %d levels deep, and the limit is %d", depth, maxHeartbeatNesting)
 	}
 	a.setDetails(data)

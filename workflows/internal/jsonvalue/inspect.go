@@ -8,26 +8,6 @@ import (
 // Valid reports whether data is JSON in valid UTF-8.
 func Valid(data []byte) bool { return json.Valid(data) && utf8.Valid(data) }
 
-// Nesting returns the greatest depth of arrays and objects in valid JSON.
-func Nesting(data []byte) (deepest int) {
-	depth, inString := 0, false
-	for i := 0; i < len(data); i++ {
-		switch c := data[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			inString = !inString
-		case inString:
-		case c == '[' || c == '{':
-			depth++
-			deepest = max(deepest, depth)
-		case c == ']' || c == '}':
-			depth--
-		}
-	}
-	return deepest
-}
-
 // Members returns the named fields of a run's memo. It returns nil if the memo is not a JSON object.
 func Members(memo []byte, names []string) map[string]json.RawMessage {
 	if len(names) == 0 {
