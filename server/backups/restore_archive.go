@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/fault"
-	"github.com/edri-io/edri/server/config"
 	"github.com/edri-io/edri/server/backups/internal/restorer"
+	"github.com/edri-io/edri/server/config"
 )
 
 // archivePatience is the longest outage of an archive that a restore outlasts.
