@@ -15,8 +15,12 @@ var update = flag.Bool("update", false, "write PACKAGES.md and the copies of the
 
 const packagesHead = `# Packages
 
-The first sentence of each package's doc, by the parts of [ARCHITECTURE.md](ARCHITECTURE.md#the-map).
+The first sentence of each package's doc, by the parts of [ARCHITECTURE.md](ARCHITECTURE.md#the-map). The list leaves out the examples,
+and the packages that are named after a group of commands, a service of the API or a section of the console.
 ` + "`make packages` writes this file.\n"
+
+// unlisted are the packages whose names say all.
+var unlisted = []string{"examples/...", "cmd/edri/internal/commands/...", "server/api/internal/services/...", "server/console/internal/sections/..."}
 
 // part is a row of the map in ARCHITECTURE.md.
 type part struct {
@@ -81,20 +85,20 @@ func listPackages(t *testing.T, parts []part) string {
 	}
 	rows := map[string][]string{}
 	for _, f := range goFiles(t) {
-		if f.test || f.summary == "" || f.dir == "." || path.Base(f.path) != "doc.go" && !matches("examples/...", f.dir) {
+		if f.test || f.summary == "" || f.dir == "." || path.Base(f.path) != "doc.go" || matchesAny(unlisted, f.dir) {
 			continue
 		}
 		folder, ok := lookup(partOf, f.dir)
 		if !ok {
 			t.Errorf("%s is in no part of the map in ARCHITECTURE.md", f.dir)
 		}
-		rows[partOf[folder]] = append(rows[partOf[folder]], fmt.Sprintf("| %s | %s |\n", f.dir, f.summary))
+		rows[partOf[folder]] = append(rows[partOf[folder]], fmt.Sprintf("| %s | %s |\n", f.dir, strings.TrimPrefix(f.summary, "Package "+path.Base(f.dir)+" ")))
 	}
 	var page strings.Builder
 	page.WriteString(packagesHead)
 	for _, p := range parts {
 		slices.Sort(rows[p.name])
-		fmt.Fprintf(&page, "\n## %s\n\n| folder | summary |\n|---|---|\n%s", p.name, strings.Join(rows[p.name], ""))
+		fmt.Fprintf(&page, "\n## %s\n\n| package | job |\n|---|---|\n%s", p.name, strings.Join(rows[p.name], ""))
 	}
 	return page.String()
 }
