@@ -311,7 +311,7 @@ func flood(w io.WriteCloser, frame []byte) (frames int, stalled bool) {
 }
 
 // streamCode matches the functions of package api that serve two-way streams, in a stack trace.
-var streamCode = regexp.MustCompile(`edri/api/internal/\S*(Stream|[dD]uplex|streamAtLeader|passRe)\S*`)
+var streamCode = regexp.MustCompile(`edri/server/api/internal/\S*(Stream|[dD]uplex|streamAtLeader|passRe)\S*`)
 
 // streamGoroutines returns the functions for two-way streams that the node's goroutines run.
 func (s rawStreams) streamGoroutines() []string {
