@@ -139,40 +139,20 @@ func (c *applier) loadPurges() error {
 	it := c.tx.Scan(c.tables.Purges, nil, nil, false)
 	defer it.Close()
 	for it.Next() {
+		if c.loadPurgedEvents(it.Key(), it.Value()) {
+			continue
+		}
 		if len(it.Value()) != 8 {
 			return fmt.Errorf("%w: purge of stream %q has %d bytes", rows.ErrCorrupt, it.Key(), len(it.Value()))
-		}
-		if isPurgedEventKey(it.Key()) {
-			c.purges.SetEvent(event.Position(rows.Uint64(it.Value())))
-			continue
 		}
 		c.purges.Set(string(it.Key()), event.Position(rows.Uint64(it.Value())))
 	}
 	if err := it.Err(); err != nil {
 		return fmt.Errorf("read purges: %w", err)
 	}
+	c.purges.ForgetEvents(c.meta.Mark.First) // a block's row may begin before that position
 	return nil
 }
-
-// purgedEventKey is the key of a single purged event in the table of purges. No stream's name begins with
-// the byte 0xff, which is not UTF-8.
-func purgedEventKey(p event.Position) []byte { return append([]byte{0xff}, rows.BE8(uint64(p))...) }
-
-func isPurgedEventKey(key []byte) bool { return len(key) == 9 && key[0] == 0xff }
-
-// PurgeEvent hides one event from all reads, and lets an erasure remove it. It cannot be rolled back, so call it only
-// from a timer, or from an operation that is alone in its commit and cannot fail.
-func (t *Tx) PurgeEvent(p event.Position) {
-	if c := t.applier; p >= t.First() && !c.purges.HasEvent(p) {
-		c.purges.SetEvent(p)
-		t.putIn(c.tables.Purges, purgedEventKey(p), rows.BE8(uint64(p)))
-		c.retentionChanged = true
-	}
-}
-
-// IsPurgedEvent reports whether PurgeEvent has hidden the event at p. It returns false once retention has
-// deleted that position.
-func (t *Tx) IsPurgedEvent(p event.Position) bool { return t.applier.purges.HasEvent(p) }
 
 // Dependents returns the operations to execute, in order, before a stream is purged up to a position. They purge
 // related events, which must be deleted together with the stream's events.

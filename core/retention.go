@@ -39,8 +39,8 @@ func (c *applier) retain(first event.Position, losses []byte) error {
 	for _, stream := range c.purges.Forget(first) {
 		c.table(c.tables.Purges).Delete([]byte(stream))
 	}
-	for _, p := range c.purges.ForgetEvents(first) {
-		c.table(c.tables.Purges).Delete(purgedEventKey(p))
+	if err := c.forgetPurgedEvents(first); err != nil {
+		return err
 	}
 	if err := c.forgetRules(first); err != nil {
 		return err

@@ -26,23 +26,16 @@ func (j *Journal) Erase(ctx context.Context, before event.Position, pace store.P
 	j.packing.take()
 	defer j.packing.release()
 	snapshot := j.current.Load()
-	for _, s := range snapshot.segments {
-		if s.header.first >= before {
-			break
-		}
-		if !s.header.sealed {
-			return ErrBusy
-		}
-		hidden, err := snapshot.hidden(&s)
-		if err != nil {
-			return fmt.Errorf("look for purged events: %w", err)
-		}
-		if !hidden {
-			continue
-		}
+	due, err := j.toErase(snapshot, before)
+	if err != nil {
+		return err
+	}
+	defer j.backlog.Store(0)
+	for i, s := range due {
 		if j.held() {
 			return ErrBusy
 		}
+		j.backlog.Store(int64(len(due) - i))
 		start := time.Now()
 		replaced, err := j.replace(ctx, s, snapshot.erasable(), pace)
 		switch {
@@ -57,6 +50,27 @@ func (j *Journal) Erase(ctx context.Context, before event.Position, pace store.P
 	}
 	j.erased.Store(uint64(before))
 	return nil
+}
+
+// toErase returns the segments before a position that have events to erase.
+func (j *Journal) toErase(snapshot *snapshot, before event.Position) (due []segmentState, _ error) {
+	for _, s := range snapshot.segments {
+		if s.header.first >= before {
+			break
+		}
+		if !s.header.sealed {
+			return nil, ErrBusy
+		}
+		switch hidden, err := snapshot.hidden(&s); {
+		case err != nil:
+			return nil, fmt.Errorf("look for purged events: %w", err)
+		case hidden && j.held():
+			return nil, ErrBusy
+		case hidden:
+			due = append(due, s)
+		}
+	}
+	return due, nil
 }
 
 // Erased returns the position that the last Erase has done since the journal was opened.
@@ -93,15 +107,19 @@ func (e *erasable) queries() iter.Seq[Query] {
 
 // hidden reports whether a sealed segment has an event that may be erased.
 func (s *snapshot) hidden(segment *segmentState) (bool, error) {
+	if segment.header.first < s.first() {
+		segment.waste = waste{} // retention lowers the count of single events, so an equal count proves nothing
+	}
+	switch _, err := segment.measure(s.purges); {
+	case event.CodeOf(err) == event.CodeCompacted:
+		return false, nil // retention took the segment
+	case err != nil || segment.waste.purged > 0:
+		return err == nil, err
+	}
 	all := *s // nothing is hidden there but erased records
 	all.purges, all.mark.First = nil, segment.header.first
 	v := View{snapshot: &all}
 	defer v.Close()
-	for _, p := range s.purges.eventsIn(segment.header.first, segment.header.last) {
-		if _, err := v.Get(p); event.CodeOf(err) != event.CodeCompacted {
-			return err == nil, err
-		}
-	}
 	for q := range s.erasable().queries() {
 		q.From, q.To = segment.header.first, min(q.To, segment.header.last)
 		if q.To < q.From {

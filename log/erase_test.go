@@ -264,8 +264,8 @@ func TestSinglePurgedEventsLeaveTheDisk(t *testing.T) {
 	for _, position := range []event.Position{3, 31, 32, 60} {
 		purges.SetEvent(position)
 	}
-	if gone := purges.ForgetEvents(purgedPlayFirst); !slices.Equal(gone, []event.Position{3}) {
-		t.Errorf("retention has passed %v", gone)
+	if purges.ForgetEvents(purgedPlayFirst); purges.HasEvent(3) {
+		t.Error("an event that retention has passed is not forgotten")
 	}
 	if hidden := len(p.left(nil)) - len(p.left(purges)); hidden != 3 {
 		t.Errorf("%d events are hidden, want 3", hidden)

@@ -94,6 +94,7 @@ type Journal struct {
 	sweptAt event.Position // guarded by packing: where the oldest segment began at the last sweepSummaries
 	ending  atomic.Bool    // Close waits for Pack or Erase to end
 	erased  atomic.Uint64
+	backlog atomic.Int64 // see Backlog
 
 	flushing sync.Mutex   // held for a whole Flush; taken before mu
 	failed   error        // guarded by flushing: why no Flush may follow

@@ -70,7 +70,11 @@ func (j *Journal) replace(ctx context.Context, s segmentState, hidden *erasable,
 	to := s.header
 	to.packed = true
 	to, err := s.rewrite(to, hidden, func(bytes int) error { return wait(ctx, bytes) })
-	if event.CodeOf(err) == event.CodeCompacted || errors.Is(err, errNothingToErase) {
+	if errors.Is(err, errNothingToErase) {
+		s.cleaned(hidden.purges)
+		return false, nil
+	}
+	if event.CodeOf(err) == event.CodeCompacted {
 		return false, nil
 	}
 	if err != nil {
@@ -83,7 +87,11 @@ func (j *Journal) replace(ctx context.Context, s segmentState, hidden *erasable,
 		}
 		return false, errors.Join(err, store.Remove(j.cfg.Seam, draft))
 	}
-	return j.exchange(segmentState{s.segment, to}, draft, hidden != nil)
+	replaced, err := j.exchange(segmentState{s.segment, to}, draft, hidden != nil)
+	if replaced && hidden != nil {
+		s.cleaned(hidden.purges)
+	}
+	return replaced, err
 }
 
 // exchange puts a draft in the place of a segment's file.

@@ -26,7 +26,7 @@ type Purges struct {
 // compile the generic B-tree again in each package that can reach a Journal.
 type purgeTrees struct {
 	through btree.Map[string, event.Position]
-	events  btree.Set[event.Position] // single ones
+	events  btree.Map[event.Position, Block] // single ones, by BlockOf
 }
 
 var noPurges purgeTrees
@@ -123,7 +123,7 @@ func (p *Purges) ended(r *Record) *event.Error {
 		return purged(r.Position, r.Stream, through)
 	}
 	if p.HasEvent(r.Position) {
-		e := event.Errorf(event.CodeCompacted, "position %d was purged together with a request", r.Position)
+		e := event.Errorf(event.CodeCompacted, "position %d was purged", r.Position)
 		e.First = r.Position + 1
 		return e
 	}

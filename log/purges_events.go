@@ -1,37 +1,93 @@
 package log
 
-import "github.com/edri-io/edri/event"
+import (
+	"math/bits"
+
+	"github.com/edri-io/edri/event"
+)
+
+// BlockPositions is how many positions a Block covers. Stored rows depend on it.
+const BlockPositions = 1024
+
+// Block says which of BlockPositions consecutive events are purged singly. The lowest bit of the first word stands for
+// the block's first position, which is a multiple of BlockPositions.
+type Block [BlockPositions / 64]uint64
+
+// BlockOf returns the first position of the block that covers a position.
+func BlockOf(p event.Position) event.Position { return p - p%BlockPositions }
 
 // SetEvent purges one event, whose stream keeps its others.
-func (p *Purges) SetEvent(position event.Position) { treesToChange(p).events.Insert(position) }
+func (p *Purges) SetEvent(position event.Position) {
+	var b Block
+	i := position % BlockPositions
+	b[i/64] = 1 << (i % 64)
+	p.AddBlock(BlockOf(position), b)
+}
 
-// HasEvent reports whether SetEvent has purged the event at a position.
+// AddBlock purges the events of the block that begins at a position.
+func (p *Purges) AddBlock(first event.Position, b Block) {
+	for i, word := range p.Block(first) {
+		b[i] |= word
+	}
+	treesToChange(p).events.Set(first, b)
+}
+
+// Block returns the block that begins at a position.
+func (p *Purges) Block(first event.Position) Block {
+	b, _ := treesToRead(p).events.Get(first)
+	return b
+}
+
+// HasEvent reports whether the event at a position is purged singly.
 func (p *Purges) HasEvent(position event.Position) bool {
-	return p != nil && treesToRead(p).events.Contains(position)
+	i := position % BlockPositions
+	return p != nil && p.Block(BlockOf(position))[i/64]&(1<<(i%64)) != 0
 }
 
-// ForgetEvents is Forget for single events. It returns their positions in ascending order.
-func (p *Purges) ForgetEvents(first event.Position) (gone []event.Position) {
+// ForgetEvents is Forget for single events.
+func (p *Purges) ForgetEvents(first event.Position) {
 	for {
-		position, ok := treesToRead(p).events.Min()
-		if !ok || position >= first {
-			return gone
+		at, b, ok := treesToRead(p).events.Min()
+		if !ok || at >= first {
+			return
 		}
-		treesToChange(p).events.Delete(position)
-		gone = append(gone, position)
+		if b = b.within(at, run{first, at + BlockPositions}); b != (Block{}) {
+			treesToChange(p).events.Set(at, b)
+			return
+		}
+		treesToChange(p).events.Delete(at)
 	}
 }
 
-// eventsIn returns the single events that are purged from one position to another, both included.
-func (p *Purges) eventsIn(from, to event.Position) (list []event.Position) {
-	if p == nil {
-		return nil
-	}
-	treesToRead(p).events.Ascend(from, func(position event.Position) bool {
-		if position <= to {
-			list = append(list, position)
+// within returns the block that begins at a position, without the events outside a run.
+func (b Block) within(first event.Position, r run) Block {
+	for i := range b {
+		lo := first + event.Position(i)*64
+		if lo < r.lo {
+			b[i] &= ^uint64(0) << (r.lo - lo)
 		}
-		return position < to
+		if lo+63 > r.hi {
+			b[i] &= ^uint64(0) >> (lo + 63 - r.hi)
+		}
+	}
+	return b
+}
+
+// countIn counts the events of a run that are purged singly.
+func (p *Purges) countIn(r run) (count int) {
+	if p == nil {
+		return 0
+	}
+	treesToRead(p).events.Ascend(BlockOf(r.lo), func(first event.Position, b Block) bool {
+		for _, word := range b.within(first, r) {
+			count += bits.OnesCount64(word)
+		}
+		return first <= r.hi
 	})
-	return list
+	return count
+}
+
+// withoutStreams returns purges that hide the same events, except those of purged streams. They must not be changed.
+func (p *Purges) withoutStreams() *Purges {
+	return &Purges{trees: &purgeTrees{events: treesToRead(p).events}, rules: p.rules, ruled: p.ruled}
 }

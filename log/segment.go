@@ -59,7 +59,7 @@ type segment struct {
 	// while it is there.
 	retired event.Position
 
-	reclaimed int // guarded by Journal.packing: how many rules had passed the segment when Reclaim looked at it
+	waste waste // guarded by Journal.packing
 }
 
 func newSegment(dir string, first event.Position, p *pool, seam fault.Seam) *segment {

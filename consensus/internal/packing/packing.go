@@ -22,6 +22,7 @@ const (
 	// events arrive, because clients then need the CPU and the disk.
 	packRate     = 16 << 20
 	busyPackRate = 1 << 20
+	maxPackRate  = 256 << 20
 	packInterval = time.Second
 	// packPause is the wait after a failed attempt to rewrite a journal file.
 	packPause = time.Minute
@@ -104,11 +105,13 @@ func (p *Packing) packOne(ctx context.Context) (more bool, err error) {
 	if segment, ok := p.awaitedByArchive(state); ok {
 		last := func() event.Position { return state.Meta().Mark.Last }
 		more, err = state.Journal().PackAfter(ctx, durable.Mark, segment.First-1, keepUp(segment, last, pace))
-	} else {
-		more, err = state.Journal().Pack(ctx, durable.Mark, pace)
 	}
+	// Reclaim comes first, because a steady load may leave Pack no rest. It compresses its segment too.
 	if !more && err == nil {
 		more, err = state.Journal().Reclaim(ctx, durable.Mark, pace)
+	}
+	if !more && err == nil {
+		more, err = state.Journal().Pack(ctx, durable.Mark, pace)
 	}
 	return more && err == nil, p.written(ctx, state, err)
 }
@@ -134,15 +137,25 @@ func (p *Packing) hasRoom() bool {
 }
 
 // packRateOf returns a function that gives the current rate limit: busyPackRate if events have arrived since its last
-// call, and otherwise packRate.
+// call, and otherwise packRate. The limit doubles with each further segment that waits for the removal of deleted
+// events, up to maxPackRate. Otherwise a cluster could delete faster than it frees space.
 func packRateOf(state *core.State) func() int64 {
 	last := state.Meta().Mark.Last
 	return func() int64 {
 		now := state.Meta().Mark.Last
-		if now == last {
-			return packRate
-		}
+		busy := now != last
 		last = now
-		return busyPackRate
+		return rateFor(busy, state.Journal().Backlog())
 	}
+}
+
+func rateFor(busy bool, backlog int) int64 {
+	rate := int64(packRate)
+	if busy {
+		rate = busyPackRate
+	}
+	for ; backlog > 1 && rate < maxPackRate; backlog-- {
+		rate *= 2
+	}
+	return rate
 }

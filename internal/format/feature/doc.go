@@ -294,4 +294,12 @@ const (
 	DiscardedOutput = 8
 	// ConsoleSessions stores the sessions of the console, so that a logout holds at every node.
 	ConsoleSessions = 8
+	// PurgeBlocks stores the positions of purged single events as bitmaps.
+	PurgeBlocks = 8
+	// RunsTakeData makes a deleted run leave a row by which the leader purges its history, output and requests. It adds
+	// the operation for that, and the setting that keeps them.
+	RunsTakeData = 8
+	// NarrowRunHolds lets retention rules delete the events that a new run has not waited for. A rule then remembers
+	// the types of the events that it has deleted.
+	NarrowRunHolds = 8
 )

@@ -168,6 +168,8 @@ const (
 	DeclareQueue             = 201
 	ResetQueue               = 202
 	AnswerChanges            = 203
+	// The leader's own.
+	PurgeRunData = 207
 
 	// Package router/tunnels. The leader's own.
 	SuspendTunnel = 208

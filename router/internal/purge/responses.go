@@ -203,9 +203,7 @@ func Answers(tx *core.Tx, o AnswersOp) ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("purge the responses of request %d: %w", p, err)
 		}
-		for _, p := range append(r.Responses, p) {
-			tx.PurgeEvent(p)
-		}
+		tx.PurgeEvents(append(r.Responses, p)...)
 	}
 	return nil, tx.TellLosses(core.SingleEvents(o.positions), o.losses)
 }

@@ -56,7 +56,7 @@ func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 		if err := r.Done(rows.ErrCorrupt, "timer of a purge"); err != nil {
 			return err
 		}
-		tx.PurgeEvent(position)
+		tx.PurgeEvents(position)
 		return nil
 	case rows.TimerUsed:
 		return endUse(tx, r.Rest())
