@@ -23,7 +23,7 @@ func TestReferenceOfAlarms(t *testing.T) {
 	t.Parallel()
 	page, _, _ := split(t, "alarms.md", "calls")
 	// These files only pass on the alarms of other files.
-	described := map[string]bool{"consensus/node_status.go": true, "consensus/internal/shared/alarms.go": true, "core/alarm.go": true}
+	described := map[string]bool{"consensus/node_status.go": true, "consensus/internal/shared/alarms.go": true, "core/private_alarm.go": true}
 	for heading, text := range describedItems(page) {
 		files := alarmSource.FindStringSubmatch(text)
 		if files == nil || files[0] == text {

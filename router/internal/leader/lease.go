@@ -138,3 +138,21 @@ func (q *queue) leasedBy(m *Member, h Held) *openEvent {
 	}
 	return it
 }
+
+// Extend restarts the timeout (ack_wait) of the given deliveries. If the member no longer holds one of them, the next
+// call of Take returns that delivery in its list of lost events.
+func (m *Member) Extend(held []Held) {
+	d := m.dispatcher
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	until := d.node.Now() + int64(m.queue.Config.AckWait)
+	for _, h := range held {
+		if a := d.unrecorded.heldBy(m, h); a != nil {
+			a.until = until
+		} else if it := m.queue.leasedBy(m, h); it != nil {
+			it.lease.until = until
+		} else if _, claimed := m.queue.claims[h.Position]; !claimed {
+			m.lose(h)
+		}
+	}
+}
