@@ -107,6 +107,12 @@ func TestTheGoReferenceShowsOnlyTheAPIWithItsAliasesResolved(t *testing.T) {
 	if pages["core.html"] != "" || strings.Contains(pages["index.html"], "consensus") {
 		t.Error("the reference shows packages of the node")
 	}
+	if !strings.Contains(pages["client.html"], "workflows.Start)") {
+		t.Error("client.html does not call the start of a run by its public name")
+	}
+	if !strings.Contains(pages["workflows.html"], "= &#34;edri.timeout&#34;") {
+		t.Error("workflows.html lacks the value of ErrorTimeout")
+	}
 	for _, want := range []string{"type File struct", "// Type is a media type", "const (\n\tMessageBytes"} {
 		if !strings.Contains(pages["schema.html"], want) {
 			t.Errorf("schema.html lacks %q", want)

@@ -30,13 +30,13 @@ func goReference() (files, error) {
 		if err != nil {
 			return nil, err
 		}
+		packages = append(packages, p)
+	}
+	pages, withPublicNames := files{}, publicNames(packages)
+	for _, p := range packages {
 		if err := resolveAliases(positions, p); err != nil {
 			return nil, err
 		}
-		packages = append(packages, p)
-	}
-	pages := files{}
-	for _, p := range packages {
 		printer := p.Printer()
 		printer.DocLinkURL = goLink
 		page := template.Must(template.New("").Funcs(template.FuncMap{
@@ -46,7 +46,7 @@ func goReference() (files, error) {
 			"source": func(node ast.Node) (string, error) {
 				var source strings.Builder
 				err := format.Node(&source, positions, node)
-				return source.String(), err
+				return withPublicNames(source.String(), p), err
 			},
 		}).Parse(goTemplate))
 		var html strings.Builder
