@@ -283,7 +283,8 @@ soak-data: ## Try three S3 servers, read an export with Spark, and run random SQ
 soak-seeds: ## Run the simulators and the property tests with thousands of seeds
 	EDRI_SOAK=1 $(CAMPAIGN) -v ./workflows/internal/simulator
 	$(CAMPAIGN) -run 'Simulat|OutcomesWithout|TheArchiveRestores' ./consensus -sim.seeds 5000
-	$(CAMPAIGN) ./store ./log ./core ./core/internal/... ./router/internal/leader ./cron ./managers/kv ./workflows ./workflows/engine ./workflows/engine/internal/history -rapid.checks 3000
+	$(CAMPAIGN) ./store ./log ./core ./core/internal/dedup ./router/internal/leader ./cron ./managers/kv \
+	  ./internal/format/run ./workflows ./workflows/internal/machine ./workflows/engine ./workflows/engine/internal/history -rapid.checks 3000
 
 .PHONY: deploy-check
 deploy-check: dist ## Run the compose file and the Helm chart on the image of make dist (needs root and micromamba)

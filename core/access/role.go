@@ -99,7 +99,7 @@ func (g Grant) check() error {
 			if strings.HasSuffix(name, "**") {
 				return event.Errorf(event.CodeInvalid, "%q ends in more than one *", name)
 			}
-			if object == core.URLs && !namesWholeHosts(name) {
+			if object == core.URLs && !namesWholeHostnames(name) {
 				return event.Errorf(event.CodeInvalid, "%q must have a scheme and a whole host, as https://billing.example.org/* has; * alone stands for all URLs", name)
 			}
 		}
@@ -115,9 +115,9 @@ func (g Grant) check() error {
 	return nil
 }
 
-// namesWholeHosts reports whether a pattern of URLs allows all hosts, or one. The pattern https://a.example*
+// namesWholeHostnames reports whether a pattern of URLs allows all hosts, or one. The pattern https://a.example*
 // would also allow https://a.example.net, which is somebody else's host.
-func namesWholeHosts(pattern string) bool {
+func namesWholeHostnames(pattern string) bool {
 	prefix, open := strings.CutSuffix(pattern, "*")
 	scheme, rest, found := strings.Cut(prefix, "://")
 	if !found || scheme != "http" && scheme != "https" {

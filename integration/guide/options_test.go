@@ -26,8 +26,8 @@ func TestTheGuidesListEveryOptionOfWorkflowsAndSteps(t *testing.T) {
 		page, table, source, name string
 		syntax
 	}{
-		{"go/workflows.md", "option of a workflow", "workflows/define.go", "Options", goStruct},
-		{"go/workflows.md", "option of a step", "workflows/step.go", "StepOptions", goStruct},
+		{"go/workflows.md", "option of a workflow", "workflows/internal/machine/definition.go", "Options", goStruct},
+		{"go/workflows.md", "option of a step", "workflows/internal/machine/step.go", "StepOptions", goStruct},
 		{"go/worker.md", "option of `workflows.Config`", "workflows/runner.go", "Config", goStruct},
 		{"python/quickstart.md", "option of a workflow", "sdk/python/edri/_app.py", "workflow", pythonMethod},
 		{"python/quickstart.md", "option of a step", "sdk/python/edri/_app.py", "step", pythonMethod},

@@ -90,8 +90,8 @@ func (a *Authority) Certify(h Holder, hosts []string, key crypto.Signer, now tim
 	return sign(template, a.Certificate, key, a.Key)
 }
 
-// Hosts returns the names and addresses in a certificate.
-func Hosts(cert *x509.Certificate) []string {
+// Hostnames returns the names and addresses in a certificate.
+func Hostnames(cert *x509.Certificate) []string {
 	hosts := append([]string(nil), cert.DNSNames...)
 	for _, ip := range cert.IPAddresses {
 		hosts = append(hosts, ip.String())

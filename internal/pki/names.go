@@ -30,9 +30,9 @@ func CheckName(name string) error {
 	return nil
 }
 
-// CheckHost says why a certificate cannot have the host. Beside names and addresses it may be
+// CheckHostname says why a certificate cannot have the host. Beside names and addresses it may be
 // a pattern such as *.example.org.
-func CheckHost(host string) error {
+func CheckHostname(host string) error {
 	switch {
 	case net.ParseIP(host) != nil:
 		return nil

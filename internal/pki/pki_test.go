@@ -78,7 +78,7 @@ func TestACertificateNamesItsHolder(t *testing.T) {
 			t.Errorf("%s: %v", host, err)
 		}
 	}
-	if got := Hosts(node.Certificate); !slices.Equal(got, []string{"edri.example.org", "10.0.0.1"}) {
+	if got := Hostnames(node.Certificate); !slices.Equal(got, []string{"edri.example.org", "10.0.0.1"}) {
 		t.Errorf("hosts %v", got)
 	}
 	client := issue(t, a, Holder{Client, "billing"})
@@ -94,7 +94,7 @@ func TestARenewedCertificateKeepsItsKeyAndHosts(t *testing.T) {
 	t.Parallel()
 	a := newAuthority(t)
 	old := issue(t, a, Holder{Node, "n1"}, "10.0.0.1", "localhost")
-	renewed, err := a.Certify(Holder{Node, "n1"}, Hosts(old.Certificate), old.Key, time.Now().Add(24*time.Hour))
+	renewed, err := a.Certify(Holder{Node, "n1"}, Hostnames(old.Certificate), old.Key, time.Now().Add(24*time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,8 +108,8 @@ func TestARenewedCertificateKeepsItsKeyAndHosts(t *testing.T) {
 	if err != nil || !late.Certificate.NotAfter.Equal(a.Certificate.NotAfter) {
 		t.Errorf("it lasts until %v, its authority until %v, %v", late.Certificate.NotAfter, a.Certificate.NotAfter, err)
 	}
-	if !slices.Equal(Hosts(old.Certificate), Hosts(renewed.Certificate)) {
-		t.Errorf("hosts %v, before %v", Hosts(renewed.Certificate), Hosts(old.Certificate))
+	if !slices.Equal(Hostnames(old.Certificate), Hostnames(renewed.Certificate)) {
+		t.Errorf("hosts %v, before %v", Hostnames(renewed.Certificate), Hostnames(old.Certificate))
 	}
 	if other := issue(t, a, Holder{Node, "n1"}); KeyHash(other.Certificate) == KeyHash(old.Certificate) {
 		t.Error("two certificates have one key")

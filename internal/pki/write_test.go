@@ -172,12 +172,12 @@ func TestNamesAndHosts(t *testing.T) {
 		}
 	}
 	for _, good := range []string{"10.0.0.1", "::1", "fd00::1", "localhost", "edri.example.org", "*.example.org", "edri_1", "1a"} {
-		if err := CheckHost(good); err != nil {
+		if err := CheckHostname(good); err != nil {
 			t.Error(err)
 		}
 	}
 	for _, bad := range []string{"", "10.0.0.1:7420", "10.0.0.300", "10.0.0", "7420", "[::1]", "a..b", "example.org.", "*", "a.*.b", "http://a", "a b", "bücher.example", "-a"} {
-		if CheckHost(bad) == nil {
+		if CheckHostname(bad) == nil {
 			t.Errorf("the host %q was taken", bad)
 		}
 	}

@@ -56,7 +56,7 @@ func newBackupInfo(f *backup.File) Info {
 	return info
 }
 
-// Options are the arguments of TakeBackup.
+// Options are the arguments of Take.
 type Options struct {
 	Path  string // of the file, which must not exist
 	Since string // path of the backup that this one adds to; empty: none

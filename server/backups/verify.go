@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/base/pace"
 )
 
-// VerifyOptions say how VerifyBackup reads.
+// VerifyOptions say how Verify reads.
 type VerifyOptions struct {
 	Rate     int64            // bytes per second; 0: no limit
 	Progress func(read int64) // may be nil. Each byte is read twice

@@ -47,7 +47,7 @@ func (e *tlsError) Error() string {
 			"the folder in --tls, EDRI_TLS or client.TLSFolder needs the ca.crt of its cluster", e.address)
 	case errors.As(e.err, &name):
 		return fmt.Sprintf("%s has a certificate for other hosts, %s: call it by one of these, or renew the certificate with 'edri certs renew --hosts'",
-			e.address, strings.Join(pki.Hosts(name.Certificate), ", "))
+			e.address, strings.Join(pki.Hostnames(name.Certificate), ", "))
 	case errors.As(e.err, &invalid) && invalid.Reason == x509.Expired:
 		return fmt.Sprintf("%s has a certificate that is valid only from %s to %s: renew it with 'edri certs renew', or set the clock of this machine",
 			e.address, invalid.Cert.NotBefore.Format(time.DateTime), invalid.Cert.NotAfter.Format(time.DateTime))

@@ -15,7 +15,7 @@ func Matches(s *Subscription, h *event.Header, stream string, stamp int64, cache
 	return PassesFilter(s, h, stream) && s.Where.Matches(h, stream, stamp, cache)
 }
 
-// PassesFilter is like matches, but ignores the where condition. Events that edri creates, such as dead letters, pass
+// PassesFilter is like Matches, but ignores the where condition. Events that edri creates, such as dead letters, pass
 // only if the filter names their type. Otherwise a handler could trigger itself in an endless loop.
 func PassesFilter(s *Subscription, h *event.Header, stream string) bool {
 	if prefix := reserved(h.Type); prefix != "" && !subconfig.NamesTypePrefix(&s.Config.Filter, prefix) {
@@ -36,7 +36,7 @@ func reserved(typ []byte) string {
 	return ""
 }
 
-// Selects reports whether a subscription selects a journal record. Unlike matches, it resets the cache itself.
+// Selects reports whether a subscription selects a journal record. Unlike Matches, it resets the cache itself.
 func Selects(s *Subscription, rec log.Record, cache *filter.Cache) (bool, error) {
 	if s.Where.Excludes(rec.Event, cache) {
 		return false, nil

@@ -29,7 +29,7 @@ type Info struct {
 func infoOf(path string, cert *x509.Certificate, trusted []*x509.Certificate) Info {
 	key := pki.KeyHash(cert)
 	c := Info{
-		Path: path, Kind: "other", Name: nameOf(cert), Hosts: pki.Hosts(cert),
+		Path: path, Kind: "other", Name: nameOf(cert), Hosts: pki.Hostnames(cert),
 		Authority: cert.Issuer.CommonName, ValidUntil: cert.NotAfter.UTC(), Key: hex.EncodeToString(key[:]),
 	}
 	if h, ok := pki.HolderOf(cert); ok {

@@ -77,19 +77,19 @@ func parseNode(text string) (name string, hosts []string, err error) {
 	if !given {
 		return "", nil, cli.Usagef("%s: needs the names and addresses at which clients reach the node, such as %s=10.0.0.1,%s.example.org", text, name, name)
 	}
-	hosts, err = nodeHosts(strings.Split(list, ","))
+	hosts, err = nodeHostnames(strings.Split(list, ","))
 	if err != nil {
 		return "", nil, cli.Usagef("%s: %w", text, err)
 	}
 	return name, hosts, nil
 }
 
-// nodeHosts returns the hosts in a node's certificate.
-func nodeHosts(given []string) ([]string, error) {
+// nodeHostnames returns the hosts in a node's certificate.
+func nodeHostnames(given []string) ([]string, error) {
 	var hosts []string
 	for _, host := range slices.Concat(given, localHosts) {
 		host = strings.TrimSpace(host)
-		if err := pki.CheckHost(host); err != nil {
+		if err := pki.CheckHostname(host); err != nil {
 			return nil, err
 		}
 		if !slices.Contains(hosts, host) {

@@ -71,12 +71,12 @@ func renew(authority *pki.Authority, dir string, cfg RenewConfig) (Renewal, erro
 	if !ok {
 		return Renewal{}, fmt.Errorf("%s is not an edri node or client certificate: renew it with the authority that issued it", at.Cert)
 	}
-	hosts := pki.Hosts(old)
+	hosts := pki.Hostnames(old)
 	if len(cfg.Hosts) > 0 {
 		if h.Kind != pki.Node {
 			return Renewal{}, cli.Usagef("--hosts: %s is a client, and only nodes have hosts", dir)
 		}
-		if hosts, err = nodeHosts(cfg.Hosts); err != nil {
+		if hosts, err = nodeHostnames(cfg.Hosts); err != nil {
 			return Renewal{}, cli.Usagef("--hosts: %w", err)
 		}
 	}

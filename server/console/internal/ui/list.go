@@ -25,7 +25,7 @@ type Listing[T any] struct {
 	Noun    string
 	Columns []Column[T]    // the first has the cluster's order
 	Cursor  func(T) string // continues the list after a row; nil: the cluster returns all rows at once
-	// Time is what the time range goes by, and timeLabel says so; nil: the caller applies the range, if it has a label.
+	// Time is what the time range goes by, and TimeLabel says so; nil: the caller applies the range, if it has a label.
 	Time      func(T) time.Time
 	TimeLabel string
 	Keep      func(T) bool // nil: all rows
