@@ -27,6 +27,7 @@ type writes struct {
 	// whenApplied calls its argument once this node has applied all entries committed so far; see Node.WhenApplied.
 	whenApplied func(do func())
 	levels      levels
+	bulk        chan struct{} // holds a token while ProposeBulk works
 
 	noSpace   atomic.Pointer[event.Error] // if not nil, commits that store data are refused with this error
 	lastStamp atomic.Int64
@@ -41,6 +42,7 @@ type levels interface {
 func newWrites(s shared.Env, cfg Config, peers peercall.Requester) *writes {
 	w := &writes{env: s, peers: peers, machines: cfg.Machines, limits: cfg.Limits, level: cfg.FeatureLevel}
 	w.waiters = newWaiters()
+	w.bulk = make(chan struct{}, 1)
 	w.waiters.sendAgain = w.sendAgain
 	return w
 }
@@ -59,22 +61,31 @@ func (w *writes) proposeIn(term uint64) { w.proposer.SetTerm(term) }
 
 // submitInternal executes an internal commit, which clients are not allowed to send.
 func (w *writes) submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error)) {
+	w.submitBuilt(true, build, done)
+}
+
+// submitBuilt is like submitInternal. If own is false, full disks refuse the commit like that of a client.
+func (w *writes) submitBuilt(own bool, build func(waiter uint64) []byte, done func(result []byte, err *event.Error)) {
 	sub := w.waiters.add(1, time.Now().Add(peercall.AnswerPatience), func(_ int, result []byte, err *event.Error) { done(result, err) })
 	if sub == nil {
 		done(nil, event.Errorf(event.CodeUnavailable, "the node is stopping"))
 		return
 	}
-	w.route(sub, []proposer.Queued{{Commit: build(sub.first), From: sub, Own: true}})
+	w.route(sub, []proposer.Queued{{Commit: build(sub.first), From: sub, Own: own}})
 }
 
 // execute submits an internal commit or an operator's commit, waits for its result, and returns its error. If ctx ends
 // first, the outcome is unknown.
 func (w *writes) execute(ctx context.Context, build func(waiter uint64) []byte) error {
+	return w.executeAs(ctx, true, build)
+}
+
+func (w *writes) executeAs(ctx context.Context, own bool, build func(waiter uint64) []byte) error {
 	answer := make(chan error, 1)
 	asked := func(waiter uint64) []byte {
 		return core.AskedBy(askerOf(ctx), build(waiter))
 	}
-	w.submitInternal(asked, func(result []byte, refused *event.Error) {
+	w.submitBuilt(own, asked, func(result []byte, refused *event.Error) {
 		if refused != nil {
 			answer <- refused
 			return

@@ -89,7 +89,7 @@ func (c *applier) append(layer *store.Tx, a *codec.Append, f *event.Fingerprint)
 		Cause:    c.cause,
 		Origin:   from,
 	})
-	if len(c.reactors) > 0 {
+	if len(c.reactors) > 0 && !c.batch[len(c.batch)-1].IsBlobChunk() {
 		appended := Appended{Stream: stream.Name, Position: position, Event: a.Event, Revision: stream.Revision, Stamp: c.meta.Stamp}
 		if err := c.react(layer, appended); err != nil {
 			return codec.OpResult{}, err

@@ -40,6 +40,8 @@ type StateMachine struct {
 	Appended func(tx *Tx, e Appended) error
 	// CheckPurge refuses a purge of events that the machine still needs, see purge.go.
 	CheckPurge func(v *View, stream string, before event.Revision) error
+	// CheckLimit refuses a limit of the whole journal that the machine would stop for ever. It must change nothing.
+	CheckLimit func(tx *Tx) error
 	// Holds limits how long a pin protects an event from retention rules. It returns the event's maximum age, and the
 	// maximum number of journal bytes that may follow the event. An age of 0 means no limit.
 	//

@@ -87,6 +87,7 @@ const (
 	Sources       Object = "sources"
 	Subscriptions Object = "subscriptions"
 	Keys          Object = "keys"
+	Blobs         Object = "blobs" // Right.Name is a blob's id, or NAME/ for a put
 	Schedules     Object = "schedules"
 	Workflows     Object = "workflows"
 	Queues        Object = "queues"

@@ -77,6 +77,9 @@ func (c *applier) set(name string, value uint64) error {
 	case value < bounds.least || value > bounds.most:
 		return event.Errorf(event.CodeInvalid, "%s is %d, must be %d to %d", name, value, bounds.least, bounds.most)
 	}
+	if err := c.checkLimit(name, value); err != nil {
+		return err
+	}
 	c.table(c.tables.Settings).Put([]byte(name), rows.BE8(value))
 	switch name {
 	case SettingWindow:

@@ -89,7 +89,7 @@ func (p *Purges) Through(stream string) event.Position {
 // hides reports whether reads leave a record out. Most records lie above all that rules have
 // ended, so that their names are not looked at.
 func (p *Purges) hides(r *Record) bool {
-	return r.erased || p != nil && (r.Position <= p.Through(r.Stream) || p.HasEvent(r.Position) || r.Position <= p.ruled && p.ends(r) != nil)
+	return r.erased || p != nil && (p.HasEvent(r.Position) || (r.Position <= p.Through(r.Stream) || r.Position <= p.ruled && p.ends(r) != nil) && !r.IsBlobChunk())
 }
 
 // ends returns a rule that has ended a record, nil if there is none. The type, for which the

@@ -28,6 +28,8 @@ type Query struct {
 	// EventID is the event's id. HideOwn leaves out edri's own events. No list is searched for either.
 	EventID string
 	HideOwn bool
+	// WithBlobChunks includes the parts of blobs, which nobody may be given. It is for readers that count positions.
+	WithBlobChunks bool
 	// From and To are positions, both included.
 	From, To event.Position
 	// Since and Until bound the stamp in nanoseconds since 1970, both included.

@@ -78,7 +78,7 @@ func (r *Reader) Next() bool {
 // shows reports whether a record that was found is one to return: no list says that it was purged,
 // nor all that a query may ask for.
 func (r *Reader) shows() bool {
-	return !r.snapshot.purges.hides(&r.record) && r.query.matchesUnlisted(&r.record)
+	return !r.snapshot.purges.hides(&r.record) && (r.query.WithBlobChunks || !r.record.IsBlobChunk()) && r.query.matchesUnlisted(&r.record)
 }
 
 func (p *part) contains(x event.Position) bool { return x >= p.lo && x <= p.hi }

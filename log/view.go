@@ -29,6 +29,14 @@ func (v *View) Stamp() int64 { return v.snapshot.mark.Stamp }
 // that is not there is an *event.Error: compacted below First and where a purge or a rule
 // has ended it, not_found above Last.
 func (v *View) Get(p event.Position) (Record, error) {
+	r, err := v.get(p)
+	if err == nil && r.IsBlobChunk() {
+		return Record{}, errBlobChunk(p)
+	}
+	return r, err
+}
+
+func (v *View) get(p event.Position) (Record, error) {
 	switch s := v.snapshot; {
 	case p < s.first():
 		return Record{}, v.missing(p)

@@ -49,6 +49,7 @@ func (s *Server) openHTTP(hostnames []string) error {
 		Types:        s.machines.Types,
 		Links:        s.connector,
 		Tunnels:      s.machines.Tunnels,
+		Blobs:        s.node,
 		Rates:        s.rates.list,
 		Host:         s.serveWorker,
 		Limits:       s.cfg.Limits,

@@ -54,6 +54,7 @@ var incidents = map[string][][]change{
 	"EdriArchiveNotWriting":   {{{`^edri_archive_writing\b`, "0x90"}}},
 	"EdriArchiveGap":          {{{`^edri_archive_gaps_total\b`, "0x50 1x40"}}, {{`^edri_archive_gaps_total\b`, "_x55 1x35"}, restarted("")[1]}},
 	"EdriDiskLow":             {{{`^edri_disk_free_bytes\b`, "300x90"}, {`^edri_disk_reserve_bytes\b`, "100x90"}}},
+	"EdriBlobQuotaLow":        {{{`^edri_blob_bytes\b`, "90x90"}, {`^edri_blob_quota_bytes\b`, "100x90"}}},
 	"EdriDiskFull":            {{{`^edri_disk_free_bytes\b`, "1x90"}}},
 	"EdriDiskStalled":         {{{`^edri_stalled\b`, "1x90"}}},
 	"EdriDataDamaged":         {{{`^edri_quarantined_items\b`, "$1x90"}}},

@@ -287,6 +287,7 @@ func (s *Server) serve(ctx context.Context) <-chan error {
 		s.tasks.Go(func() { s.certs.run(ctx, s.node, s.logger) })
 	}
 	s.tasks.Go(func() { s.watchTokens(ctx) })
+	s.tasks.Go(func() { s.watchBlobQuota(ctx) })
 	if s.rights.login != nil {
 		s.tasks.Go(func() { s.rights.login.Run(ctx) })
 	}

@@ -1,6 +1,10 @@
 package server
 
-import "google.golang.org/protobuf/reflect/protoreflect"
+import (
+	"strings"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
 
 const sampleEvent = `{"id":"1","source":"/s","specVersion":"1.0","type":"t","attributes":{"edrikind":{"ceString":"request"}}}`
 
@@ -60,6 +64,13 @@ var samples = map[protoreflect.Name]string{
 	"DeleteRun":                `{"id":"r"}`,
 	"AdvanceRun":               `{"id":"r","advance":1}`,
 	"CompleteStep":             `{"id":"r","step":"s","result":"1"}`,
+	"BeginBlobRequest":         `{"name":"b","upload":"0123456789abcdef","ttl":3600e9}`,
+	"WriteBlobRequest":         `{"name":"b","upload":"0123456789abcdef","data":"AA=="}`,
+	"FinishBlobRequest":        `{"name":"b","upload":"fedcba9876543210","sha256":"` + strings.Repeat("0", 64) + `"}`,
+	"AbortBlobRequest":         `{"name":"b","upload":"0123456789abcdef"}`,
+	"ReadBlobRequest":          `{"id":"b/` + strings.Repeat("0", 64) + `"}`,
+	"DeleteBlobRequest":        `{"id":"b/` + strings.Repeat("0", 64) + `"}`,
+	"SetBlobQuotaRequest":      `{"bytes":1000000}`,
 	"SetQueue":                 `{"name":"q"}`,
 	"PauseQueue":               `{"name":"q"}`,
 	"DeclaredQueue":            `{"name":"q"}`,

@@ -48,6 +48,7 @@ var allowed = []struct{ role, follows, may string }{
 		Types: List
 		Links: List
 		Queues: List
+		Blobs: List GetUsage
 		Tunnels: List
 		Op: open_session close_session
 		Paths: / GET/v1/events GET/v1/events/{position}`},
@@ -59,6 +60,8 @@ var allowed = []struct{ role, follows, may string }{
 		Links: Get
 		Deletions: LinkBacklog
 		Queues: Get
+		Blobs: Read
+		Paths: GET/v1/blobs/{path...}
 		Workflows: Get Query Wait WaitMany
 		Tunnels: Get
 		Op: compare_key check_stream`},
@@ -68,6 +71,8 @@ var allowed = []struct{ role, follows, may string }{
 		Requests: Send Call CallStream
 		Files: Offer
 		Keys: Put Delete Transact
+		Blobs: Begin Write Finish Abort Delete
+		Paths: PUT/v1/blobs/{path...} POST/v1/blobs/{path...} DELETE/v1/blobs/{path...}
 		Schedules: AppendLater CancelLater
 		Workflows: Start Signal Update
 		Op: append open_producer delete_producer send_request respond put_key delete_key key_transaction
@@ -99,6 +104,7 @@ var allowed = []struct{ role, follows, may string }{
 	{role: access.Operator, follows: "any", may: `
 		Cluster: RemoveMember ReplaceMember Resume GetRetention SetRetention SetRetentionRule PurgeStream Erase
 		Archive: Set Resume
+		Blobs: SetQuota
 		Deletions: Preview
 		Paths: GET/metrics /debug/pprof/ /debug/pprof/cmdline /debug/pprof/profile /debug/pprof/symbol /debug/pprof/trace`},
 	{role: access.Backup, follows: "any", may: `
@@ -465,7 +471,7 @@ func (g *gate) visit(role, pattern string, may bool) (code, answer string) {
 		ctx, cancel = context.WithTimeout(ctx, 100*time.Millisecond)
 		defer cancel()
 	}
-	path = strings.NewReplacer("{position}", "1", "trace", "trace?seconds=0.01").Replace(path)
+	path = strings.NewReplacer("{position}", "1", "{path...}", "b/"+strings.Repeat("0", 64)+"?ttl=1h", "trace", "trace?seconds=0.01").Replace(path)
 	status, answer := g.send(ctx, role, method, path, "application/cloudevents+json",
 		[]byte(`{"specversion":"1.0","id":"1","source":"/s","type":"t"}`))
 	return map[int]string{http.StatusForbidden: "denied", http.StatusUnauthorized: "unauthenticated", http.StatusBadRequest: "invalid"}[status], answer

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/commands/access"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/backup"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/bench"
+	"github.com/edri-io/edri/cmd/edri/internal/commands/blob"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/certs"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/cluster"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/console"
@@ -107,6 +108,7 @@ func addCommands(a *app.App, root *cobra.Command) {
 		workflow.Command(a),
 	)
 	cli.AddTask(root, "Work with events and keys",
+		blob.Command(a),
 		events.Command(a),
 		kv.Command(a),
 		request.Command(a),

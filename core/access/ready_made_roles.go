@@ -24,9 +24,9 @@ const (
 var later = map[string]uint32{OnCall: feature.OnCallRole, Link: feature.Links}
 
 var (
-	reads  = grant([]core.Verb{core.Read}, core.Streams, core.Subscriptions, core.Keys, core.Schedules, core.Workflows, core.Producers, core.EventTypes, core.Links, core.Queues)
+	reads  = grant([]core.Verb{core.Read}, core.Streams, core.Subscriptions, core.Keys, core.Blobs, core.Schedules, core.Workflows, core.Producers, core.EventTypes, core.Links, core.Queues)
 	writes = grant([]core.Verb{core.Append, core.Respond, core.Write, core.Produce, core.Start, core.Signal},
-		core.Streams, core.Sources, core.Keys, core.Producers, core.Workflows)
+		core.Streams, core.Sources, core.Keys, core.Blobs, core.Producers, core.Workflows)
 	works = grant([]core.Verb{core.Define, core.Control, core.Consume, core.Work, core.Use},
 		core.Subscriptions, core.Keys, core.Schedules, core.Workflows, core.EventTypes, core.Queues)
 	sees = Grant{May: []core.Verb{core.Read}, Names: map[core.Object][]string{core.Cluster: {core.PartStatus}}}

@@ -38,6 +38,7 @@ var verbsOf = map[core.Object][]core.Verb{
 	core.Sources:       {core.Append, core.Respond},
 	core.Subscriptions: {core.Read, core.Define, core.Control, core.Consume},
 	core.Keys:          {core.Read, core.Write, core.Define},
+	core.Blobs:         {core.Read, core.Write},
 	core.Schedules:     {core.Read, core.Define, core.Control},
 	core.Workflows:     {core.Read, core.Define, core.Control, core.Start, core.Signal, core.Work},
 	core.Queues:        {core.Read, core.Define, core.Control, core.Use},

@@ -153,7 +153,7 @@ func (w *Watcher) readLocked() bool {
 		return false
 	}
 	to := min(last, w.looked+maxLook)
-	r := v.Journal().Read(log.Query{From: w.looked + 1, To: to})
+	r := v.Journal().Read(log.Query{From: w.looked + 1, To: to, WithBlobChunks: true})
 	for w.looked < to && len(w.all) > 0 {
 		if !r.Next() {
 			return false
@@ -162,8 +162,10 @@ func (w *Watcher) readLocked() bool {
 		if w.record.Position != w.looked+1 {
 			return false
 		}
-		w.names.read(&w.record)
-		w.index.find(&w.names, w.offerLocked)
+		if !w.record.IsBlobChunk() {
+			w.names.read(&w.record)
+			w.index.find(&w.names, w.offerLocked)
+		}
 		w.looked++
 	}
 	return true

@@ -112,6 +112,14 @@ groups:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/full-disk.html"
           summary: "{{ $labels.member }} is running out of disk space: its free space is less than four times the setting disk-reserve."
 
+      - alert: EdriBlobQuotaLow
+        expr: max by (job) (edri_blob_bytes / edri_blob_quota_bytes) >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/full-disk.html"
+          summary: "Blobs use at least 80% of their quota. When the quota is full, puts fail."
+
       - alert: EdriDiskFull
         expr: min by (job, member) (edri_disk_free_bytes / edri_disk_reserve_bytes) < 1
         for: 1m

@@ -22,6 +22,8 @@ const requestTimeout = 30 * time.Second
 // letters, ordering keys (except JSON pointers) and atomic effects. It keeps everything it was
 // given, and takes its time from package time, so that it can be used with testing/synctest.
 type Cluster struct {
+	blobs sync.Map // of storedBlob, by id
+
 	mu            sync.Mutex
 	events        []event.Recorded // position 1 first
 	revisions     map[string]event.Revision

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/access"
+	"github.com/edri-io/edri/core/blobs"
 	"github.com/edri-io/edri/core/registry"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
@@ -50,6 +51,8 @@ type Config struct {
 	Links Links
 	// Tunnels is the node's state machine and relay of tunnels; nil: they are not served.
 	Tunnels *tunnels.Tunnels
+	// Blobs is the node, if it has the state machine of blobs; nil: they are not served.
+	Blobs blobs.Node
 	// Rates returns the node's samples of the last hour; nil: it has none.
 	Rates func() []*edriv1.RateSample
 	// Host serves the socket of a worker in another language with the rights of a principal, until ctx
@@ -107,6 +110,7 @@ func (cfg Config) forBackend() backend.Config {
 		Types:        cfg.Types,
 		Links:        cfg.Links,
 		Tunnels:      cfg.Tunnels,
+		Blobs:        cfg.Blobs,
 		Rates:        cfg.Rates,
 		Host:         cfg.Host,
 		Limits:       cfg.Limits,

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 
 	"connectrpc.com/connect"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/cloudevents"
 	"github.com/edri-io/edri/server/api/internal/rpc"
+	"github.com/edri-io/edri/server/api/internal/services/blobapi"
 	"github.com/edri-io/edri/server/api/internal/services/clusterapi"
 	"github.com/edri-io/edri/server/api/internal/services/hostapi"
 	"github.com/edri-io/edri/server/api/internal/services/linkapi"
@@ -65,6 +67,9 @@ func (s *service) handler() http.Handler {
 	mountReflection(s.Service, mux)
 	clusterapi.MountHealth(s.Service, mux)
 	hostapi.Mount(s.Service, mux)
+	if s.Config.Blobs != nil {
+		blobapi.Mount(s.Service, mux)
+	}
 	if s.Config.Metrics != nil {
 		mux.Handle("GET /metrics", ForReadersOf(core.PartMetrics, s.Config.Metrics))
 	}
@@ -83,9 +88,10 @@ func (s *service) bounded(next http.Handler) http.Handler {
 			return
 		}
 		s.TellEpoch(w.Header())
-		if r.ContentLength <= limit {
+		isBlob := strings.HasPrefix(r.URL.Path, blobapi.Path)
+		if r.ContentLength <= limit || isBlob {
 			r = r.WithContext(rpc.WithResponse(backend.WithTrace(r.Context(), r.Header), w))
-			if r.ContentLength < 0 && r.ProtoMajor == 1 { // in HTTP/2 it may be a stream of many messages
+			if r.ContentLength < 0 && r.ProtoMajor == 1 && !isBlob { // in HTTP/2 it may be a stream of many messages
 				r.Body = chunkedBody{http.MaxBytesReader(w, r.Body, limit)}
 			}
 			next.ServeHTTP(w, r)

@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/rpc"
 	"github.com/edri-io/edri/server/api/internal/services/accessapi"
+	"github.com/edri-io/edri/server/api/internal/services/blobapi"
 	"github.com/edri-io/edri/server/api/internal/services/clusterapi"
 	"github.com/edri-io/edri/server/api/internal/services/eventapi"
 	"github.com/edri-io/edri/server/api/internal/services/inspectapi"
@@ -24,6 +25,7 @@ var procedures = allProcedures()
 
 func allProcedures() (t rpc.Table) {
 	accessapi.Register(&t)
+	blobapi.Register(&t)
 	clusterapi.Register(&t)
 	eventapi.Register(&t)
 	inspectapi.Register(&t)
@@ -56,6 +58,7 @@ func mountProcedures(s *backend.Service, mux *http.ServeMux) {
 		rpcnames.LinksName:         s.Config.Links == nil,
 		rpcnames.AccessName:        s.Config.Access == nil,
 		rpcnames.PeopleName:        s.Config.Access == nil,
+		rpcnames.BlobsName:         s.Config.Blobs == nil,
 		rpcnames.TunnelsName:       s.Config.Tunnels == nil,
 		rpcnames.TunnelOutputName:  s.Config.Tunnels == nil,
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/access"
+	"github.com/edri-io/edri/core/blobs"
 	"github.com/edri-io/edri/core/registry"
 	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/cron"
@@ -27,6 +28,7 @@ type Set struct {
 	Types     *registry.Registry
 	Links     *links.Machine
 	Tunnels   *tunnels.Tunnels
+	Blobs     *blobs.Machine
 }
 
 // New returns connected state machines. They check commits against the limits.
@@ -37,6 +39,7 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 	s.Schedules = cron.New(s.Timers, s.Router, s.Keys, logger)
 	s.Workflows = engine.New(s.Timers, s.Router, logger)
 	s.Tunnels = tunnels.New(s.Timers, s.Router, logger)
+	s.Blobs = blobs.New(s.Timers, engine.HasRun)
 	s.Tunnels.IsKept = s.Types.IsKept
 	s.Router.Limits, s.Keys.Limits, s.Schedules.Limits, s.Workflows.Limits = limits, limits, limits, limits
 	s.Router.Tell(s.Schedules)
@@ -50,5 +53,5 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 // List returns the machines for core.NewMux. The state hash depends on their order, so a new
 // machine goes last.
 func (s *Set) List() []core.Machine {
-	return []core.Machine{s.Timers, s.Router, s.Keys, s.Schedules, s.Workflows, s.Access, s.Types, s.Links, s.Tunnels}
+	return []core.Machine{s.Timers, s.Router, s.Keys, s.Schedules, s.Workflows, s.Access, s.Types, s.Links, s.Tunnels, s.Blobs}
 }

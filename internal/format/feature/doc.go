@@ -292,6 +292,8 @@ const (
 	NamedTunnelCommits = 8
 	// DiscardedOutput makes a retry that passes on step results mark the rest of the cut-off history as discarded.
 	DiscardedOutput = 8
+	// Blobs adds blobs, and their chunks in the journal.
+	Blobs = 8
 	// ConsoleSessions stores the sessions of the console, so that a logout holds at every node.
 	ConsoleSessions = 8
 	// PurgeBlocks stores the positions of purged single events as bitmaps.

@@ -182,6 +182,14 @@ const (
 	RecordAudit  = 226
 	BeginSession = 227
 	EndSession   = 228
+
+	// Package core/blobs. Any node proposes them.
+	BeginBlob    = 232
+	WriteBlob    = 233
+	FinishBlob   = 234
+	AbortBlob    = 235
+	DeleteBlob   = 236
+	SetBlobQuota = 237
 )
 
 // OfMachine reports whether a number lies in a range of the state machines.

@@ -70,6 +70,7 @@ func New(from Sources, logger *slog.Logger, more ...prometheus.Collector) (*Regi
 		archiveCollector{from.Node},
 		&timesCollector{from.Node, from.Machines.Schedules},
 		&keysCollector{from.Node},
+		&blobsCollector{from.Node},
 		&workflowsCollector{from.Node, from.Machines.Workflows},
 		tunnelsCollector{from.Machines.Tunnels},
 		hostCollector{from.Host},

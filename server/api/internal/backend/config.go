@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/access"
+	"github.com/edri-io/edri/core/blobs"
 	"github.com/edri-io/edri/core/registry"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
@@ -36,6 +37,7 @@ type Config struct {
 	Types        *registry.Registry
 	Links        Links
 	Tunnels      *tunnels.Tunnels
+	Blobs        blobs.Node
 	Rates        func() []*edriv1.RateSample
 	Host         func(ctx context.Context, socket io.ReadWriteCloser, principal string)
 	Limits       event.Limits

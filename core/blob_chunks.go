@@ -1,0 +1,42 @@
+package core
+
+import (
+	"slices"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+)
+
+// AppendChunk appends a part of a blob to the journal. No reader and no state machine sees it as an event. Only
+// PurgeEvents and the limits of the whole journal delete it, so the caller must pin it.
+func (t *Tx) AppendChunk(data []byte) (event.Position, error) {
+	chunk := event.Event{ID: t.EventID(), Source: log.BlobStream, Type: log.BlobChunkType, DataContentType: "application/octet-stream", Data: data}
+	position, _, err := t.Append(log.BlobStream, event.ExpectAny, event.AppendEvent(make([]byte, 0, len(data)+256), &chunk))
+	return position, err
+}
+
+// HasRetentionLimit reports whether the whole journal has a limit of age, bytes or events.
+func (t *Tx) HasRetentionLimit() (bool, error) {
+	for _, name := range retentionSettings {
+		if value, err := t.applier.loadSetting(name, 0); value != 0 || err != nil {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// checkLimit lets the state machines refuse a setting that limits the whole journal.
+func (c *applier) checkLimit(setting string, value uint64) error {
+	if c.mux == nil || value == 0 || !slices.Contains(retentionSettings[:], setting) {
+		return nil
+	}
+	for _, machine := range c.mux.machines {
+		if machine.CheckLimit == nil {
+			continue
+		}
+		if err := machine.CheckLimit(&Tx{applier: c, tx: c.tx, machine: machine.Name, table: c.tables.Of(machine.Name)}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

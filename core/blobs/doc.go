@@ -1,0 +1,24 @@
+// Package blobs is the state machine of blobs: immutable bytes that are too large for an event.
+//
+// The bytes lie in the journal, in chunks of 256 KiB. So replication, backups, the archive and erasures need no code of
+// their own. Package log hides chunks from every reader, and spares them from retention rules and purges of streams. Only
+// a purge by position deletes them. The machine pins the position before its oldest chunk, which stops the limits of the
+// whole journal.
+//
+// A put is an upload that collects chunks, and an operation that turns the upload's row into a blob's row. So a blob is
+// whole or absent after any crash. Every operation may be repeated.
+//
+// Only nodes propose the operations (propose.go), after the API has checked the caller's permissions. So each operation
+// is alone in its commit, as a purge requires, and no caller can evade the pacing of chunks.
+//
+// # Rows
+//
+// BE8 and BE4 are big-endian integers of 8 and 4 bytes.
+//
+//	b | id                       a blob, see entry
+//	u | name | / | key           an upload, see entry
+//	c | BE8 number | BE4 index   a chunk of the entry with that number: uvarint position, uvarint size
+//	o | BE8 floor | BE8 number   the entries by age: the name
+//	r | run id | 0 | id          the blobs that live as long as a run
+//	t                            see totals
+package blobs

@@ -1,0 +1,78 @@
+package blobs
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/blob"
+	"github.com/edri-io/edri/store"
+)
+
+// viewTable is the machine's table in a view.
+type viewTable struct{ view *core.View }
+
+func (t viewTable) Get(key []byte) ([]byte, error) { return t.view.Get(name, key) }
+
+func (t viewTable) Scan(lo, hi []byte, reverse bool) *store.Iterator {
+	return t.view.Scan(name, lo, hi, reverse)
+}
+
+// Read describes a blob, and returns up to length bytes from the offset on. The error for a missing blob is not_found.
+func Read(v *core.View, id string, offset int64, length int) (blob.Info, []byte, error) {
+	e, err := readEntry(viewTable{v}, kindBlob+id)
+	if e == nil || err != nil {
+		return blob.Info{}, nil, cmp.Or[error](err, event.Errorf(event.CodeNotFound, "there is no blob %s", id))
+	}
+	end := min(offset+int64(length), e.size)
+	if end <= offset {
+		return e.info(), nil, nil
+	}
+	chunks, err := readChunks(viewTable{v}, e, int(offset/blob.ChunkBytes), int((end-1)/blob.ChunkBytes)+1)
+	if err != nil {
+		return blob.Info{}, nil, err
+	}
+	data := make([]byte, 0, end-offset)
+	for _, c := range chunks {
+		whole, err := v.Journal().BlobChunk(c.position)
+		if err != nil {
+			return blob.Info{}, nil, fmt.Errorf("read chunk %d of blob %s: %w", c.index, id, err)
+		}
+		at := int64(c.index) * blob.ChunkBytes
+		data = append(data, whole[max(offset-at, 0):min(end-at, int64(len(whole)))]...)
+	}
+	return e.info(), data, nil
+}
+
+// List returns up to limit blobs whose ids have the prefix and sort after the given id.
+func List(v *core.View, prefix, after string, limit int) (list []blob.Info, more bool, err error) {
+	keys, err := keysUnder(viewTable{v}, kindBlob+prefix, kindBlob+after, limit+1)
+	if err != nil {
+		return nil, false, err
+	}
+	for _, key := range keys[:min(len(keys), limit)] {
+		e, err := readEntry(viewTable{v}, key)
+		if err != nil {
+			return nil, false, err
+		}
+		list = append(list, e.info())
+	}
+	return list, len(keys) > limit, nil
+}
+
+// HasUnder reports whether the id of a blob or of an upload begins with the prefix.
+func HasUnder(v *core.View, prefix string) (bool, error) {
+	for _, kind := range []string{kindBlob, kindUpload} {
+		if keys, err := keysUnder(viewTable{v}, kind+prefix, "", 1); len(keys) > 0 || err != nil {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// UsageOf returns the quota and its use.
+func UsageOf(v *core.View) (blob.Usage, error) {
+	t, err := readTotals(viewTable{v})
+	return t.Usage, err
+}

@@ -1,0 +1,2 @@
+// Package blobapi serves the service Blobs, and the routes under /v1/blobs/.
+package blobapi
