@@ -38,7 +38,7 @@ type Role struct {
 
 // Grant is a set of permissions. The field May lists actions (verbs), and the field Names lists objects. Each action is
 // allowed on each object to which it applies. The verbs are append, read, write, define, control, consume, respond,
-// produce, start, signal, work, connect, push and use.
+// produce, start, signal, work, connect, push, use and erase.
 //
 // The keys of Names are the kinds of objects: streams, sources, subscriptions, keys (BUCKET/KEY), schedules, workflows,
 // queues, links, producers, types, urls, secrets, cluster. A name is exact, or a prefix followed by *.

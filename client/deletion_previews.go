@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/nodes"
@@ -58,11 +59,30 @@ type Unreached struct {
 	//	hidden     in streams that match the prefix, but that the caller may not read
 	//	requests   with old requests whose responses were not found
 	//	responses  in responses to deleted requests
+	//	archive    in the continuous backup
+	//
+	// The erasure of an owner always lists these places too:
+	//
+	//	backups     in backup files
+	//	exports     in exports, read models and the files of edri sql
+	//	quarantine  in damaged files that nodes have set aside
+	//	logs        in the logs of workers
+	//	shared      in streams, keys and runs with other names, and in later writes
+	//	names       in the names of the owner's streams, keys and runs
 	Kind string `json:"kind"`
 	// Name is the name of the link or queue, or the position of the first request or response.
 	Name string `json:"name,omitempty"`
 	// Count is the number of events, keys or streams.
 	Count uint64 `json:"count,omitempty"`
+	// Until is set for the archive. The data leaves it at about this time.
+	Until time.Time `json:"until,omitzero"`
+}
+
+func newUnreached(list []*edriv1.Unreached) (places []Unreached) {
+	for _, u := range list {
+		places = append(places, Unreached{Kind: u.Kind, Name: u.Name, Count: u.Count, Until: timeOf(u.Until)})
+	}
+	return places
 }
 
 // PreviewPurge is the dry run of PurgeStream. Each dry run needs the same rights as the real call, and changes nothing.
@@ -101,9 +121,7 @@ func (c *Client) previewDeletion(ctx context.Context, request *edriv1.PreviewDel
 	for _, l := range m.Losses {
 		p.Losses = append(p.Losses, newLoss(l))
 	}
-	for _, u := range m.Unreached {
-		p.Unreached = append(p.Unreached, Unreached{Kind: u.Kind, Name: u.Name, Count: u.Count})
-	}
+	p.Unreached = newUnreached(m.Unreached)
 	p.Losses = c.withoutCopied(ctx, p.Losses)
 	return p, nil
 }

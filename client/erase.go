@@ -25,9 +25,9 @@ func (c *Client) Erase(ctx context.Context) (position event.Position, err error)
 	return event.Position(response.GetPosition()), err
 }
 
-// WaitErased waits until all nodes have finished an erasure. The optional callback receives the unfinished nodes, at
-// the start and whenever their number changes. If a node is down, WaitErased waits until that node returns or is
-// removed.
+// WaitErased waits until all nodes have finished an erasure, also in their Raft logs. The optional callback receives the
+// unfinished nodes, at the start and whenever their number changes. If a node is down, WaitErased waits until that node
+// returns or is removed. It also waits while the nodes cannot upload to their archive.
 func (c *Client) WaitErased(ctx context.Context, position event.Position, waiting func(servers []string)) error {
 	told := -1
 	stayed := c.cluster.Epochs.Stay("it may have the events again; purge and erase them again")

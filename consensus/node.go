@@ -96,7 +96,8 @@ func newNode(cfg Config) *Node {
 	n.repair = newRepair(env, cfg, n.files, n.reads, n.members, space)
 	env.MarkDamaged = n.repair.markDamaged
 	n.packing = packing.New(env, space.Measure, n.files,
-		packing.Writes{Propose: n.writes.Propose, SubmitInternal: n.writes.submitInternal}, cfg.Archive.Store != nil)
+		packing.Writes{Propose: n.writes.Propose, Execute: n.writes.execute}, cfg.Archive.Store != nil)
+	n.packing.AllFollow = n.health.AllFollow
 	n.archiving = newArchiving(env, cfg, peers, n.files, n.writes, n.health, n.repair)
 	n.leader = leader.New(env, cfg.SessionTTL, cfg.firstSettings(),
 		leader.Writes{ProposeIn: n.writes.proposeIn, Stamp: n.writes.stamp, SubmitInternal: n.writes.submitInternal}, n.health)

@@ -140,7 +140,7 @@ func (n *Node) purge(ctx context.Context, stream string, before event.Revision) 
 // Erase removes purged and expired events from the disks of all nodes. It also removes leftover data of deleted keys,
 // runs and dead letters from the state.
 //
-// Each node works in the background. The returned position identifies this erasure. A node has finished once the field
+// Each node works in the background, and also drops the earlier entries of its Raft log. The returned position identifies this erasure. A node has finished once the field
 // Pulse.Erased in its status has reached that position.
 func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	id := uuid.NewV7()

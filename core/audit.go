@@ -19,7 +19,7 @@ import (
 // auditTypes are the type prefixes of all events in the audit stream. No other stream has such events.
 var auditTypes = [...]string{
 	"edri.role.", "edri.token.", "edri.key.",
-	"edri.members.", "edri.replacement.", "edri.retention.", "edri.stream.", "edri.cluster.", erasureType, actTypePrefix,
+	"edri.members.", "edri.replacement.", "edri.retention.", "edri.stream.", "edri.cluster.", "edri.owner.", erasureType, actTypePrefix,
 }
 
 // typeChangeTypes are the type prefixes of all events in event.TypesStream, which records changes to event types.

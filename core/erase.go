@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/core/internal/rows"
@@ -89,6 +90,17 @@ func (v *View) Erasure() (e Erasure, err error) {
 func (v *View) ErasedIncarnation() (uint64, error) {
 	n, _, err := v.Setting(settingErasedIncarnation)
 	return n, err
+}
+
+// ArchiveKeepsUntil estimates when data that is erased now leaves the archive. It returns 0 if the cluster never had an
+// archive. Times are in nanoseconds since 1970.
+func (v *View) ArchiveKeepsUntil(now int64) (int64, error) {
+	a, err := v.Archive()
+	if err != nil || a.Owner == (event.Epoch{}) {
+		return 0, err
+	}
+	// The leader looks for old objects daily, or more often if the archive keeps less than a day.
+	return now + int64(a.Keep+min(a.Keep, 24*time.Hour)), nil
 }
 
 // Deleted data may remain in the state: in the results that client sessions keep for retries, in rows of state

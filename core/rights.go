@@ -76,6 +76,7 @@ const (
 	Work    Verb = "work"    // execute runs of a workflow
 	Push    Verb = "push"    // push events to a URL
 	Use     Verb = "use"     // use a secret in a link or a push, or use a queue in code
+	Erase   Verb = "erase"   // erase streams together with their owner
 )
 
 // Object is a kind of resource to which permissions apply, such as streams.

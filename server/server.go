@@ -199,6 +199,7 @@ func (s *Server) addMachines(c *consensus.Config) error {
 		s.leadBulkRepairs,
 		s.leadLinks,
 		s.leadTunnels,
+		s.leadOwners,
 	}
 	return nil
 }

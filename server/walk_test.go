@@ -118,6 +118,7 @@ var allowed = []struct{ role, follows, may string }{
 		Losses: DismissOfLink
 		Op: dismiss_link_losses
 		People: Lock
+		Owners: Show Erase GetErasure
 		Access: SetRole DeleteRole BindRole UnbindRole AddToken DeleteToken RevokeKey RestoreKey List`},
 }
 

@@ -335,12 +335,15 @@ func (x *Loss) GetHeld() bool {
 type Unreached struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "link": its other side. "delayed": delayed events of purged streams. "queue": keys with their own limits.
-	// "hidden": streams of the prefix that the caller may not read.
+	// "hidden": streams of the prefix that the caller may not read. "archive": the continuous backup.
+	// The erasure of an owner always lists "backups", "exports", "quarantine", "logs", "shared" and "names".
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// Of the link or queue.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// Of the delayed events or keys.
-	Count         uint64 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	Count uint64 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	// For the archive: about when the data leaves it, in nanoseconds since 1970.
+	Until         int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -392,6 +395,13 @@ func (x *Unreached) GetName() string {
 func (x *Unreached) GetCount() uint64 {
 	if x != nil {
 		return x.Count
+	}
+	return 0
+}
+
+func (x *Unreached) GetUntil() int64 {
+	if x != nil {
+		return x.Until
 	}
 	return 0
 }
@@ -607,11 +617,12 @@ const file_edriv1_deletions_proto_rawDesc = "" +
 	"\x04more\x18\x04 \x01(\bR\x04more\x12\x12\n" +
 	"\x04from\x18\x05 \x01(\x04R\x04from\x12\x0e\n" +
 	"\x02to\x18\x06 \x01(\x04R\x02to\x12\x12\n" +
-	"\x04held\x18\a \x01(\bR\x04held\"I\n" +
+	"\x04held\x18\a \x01(\bR\x04held\"_\n" +
 	"\tUnreached\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05count\x18\x03 \x01(\x04R\x05count\">\n" +
+	"\x05count\x18\x03 \x01(\x04R\x05count\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\">\n" +
 	"\x12LinkBacklogRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\"\xb3\x01\n" +

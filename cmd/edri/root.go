@@ -21,6 +21,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/commands/kv"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/links"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/losses"
+	"github.com/edri-io/edri/cmd/edri/internal/commands/owner"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/producers"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/project"
 	"github.com/edri-io/edri/cmd/edri/internal/commands/queues"
@@ -122,6 +123,7 @@ func addCommands(a *app.App, root *cobra.Command) {
 		contexts.Command(a),
 		links.Command(a),
 		losses.Command(a),
+		owner.Command(a),
 		retention.Command(a),
 	)
 	cli.AddTask(root, "Control access",

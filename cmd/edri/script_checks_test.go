@@ -49,14 +49,14 @@ func everyList(ts *testscript.TestScript, _ bool, lines []string) {
 	})
 }
 
-// inRaftLogOnly fails if a text stands in a file below the paths, other than in Raft's log.
+// inNoFile fails if a text stands in a file below the paths.
 //
-//	inraftlogonly TEXT PATH...
-func inRaftLogOnly(ts *testscript.TestScript, neg bool, args []string) {
+//	innofile TEXT PATH...
+func inNoFile(ts *testscript.TestScript, neg bool, args []string) {
 	var found []string
 	for _, root := range args[1:] {
 		ts.Check(filepath.WalkDir(ts.MkAbs(root), func(path string, d fs.DirEntry, err error) error {
-			if err != nil || !d.Type().IsRegular() || filepath.Ext(path) == ".wal" {
+			if err != nil || !d.Type().IsRegular() {
 				return err
 			}
 			content, _ := os.ReadFile(path) // a file that has gone meanwhile has nothing

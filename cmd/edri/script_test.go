@@ -51,7 +51,7 @@ func TestScripts(t *testing.T) {
 		Files: files,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"mask": mask, "code": code, "codeuntil": codeUntil, "says": says, "until": until, "define": defineWorkflow, "workflows": workflowWorker, "checkhistories": checkHistories, "securenode": secureNode,
-			"everylist": everyList, "inraftlogonly": inRaftLogOnly, "parkall": parkAll, "archivingnode": archivingNode,
+			"everylist": everyList, "innofile": inNoFile, "parkall": parkAll, "archivingnode": archivingNode,
 		},
 		Setup: func(e *testscript.Env) error {
 			url, stop, err := startNode(e.Getenv("WORK"), nil)

@@ -311,6 +311,19 @@ func (l *Log) Oldest() uint64 {
 	return 0
 }
 
+// FileAfter returns the first index of the oldest file that has only entries after the given index. It returns 0 if
+// there is no such file yet.
+func (l *Log) FileAfter(index uint64) uint64 {
+	l.meta.mu.Lock()
+	defer l.meta.mu.Unlock()
+	for _, segment := range l.meta.state.State.Segments {
+		if segment.BaseIndex > index {
+			return segment.BaseIndex
+		}
+	}
+	return 0
+}
+
 // Stalled returns how long the current write has taken. It returns 0 if no write is in progress, or if Config.Leading
 // is nil.
 func (l *Log) Stalled() time.Duration { return l.stall.stalled() }

@@ -34,7 +34,7 @@ type Grant struct {
 
 // verbsOf has the verbs that there are for each object.
 var verbsOf = map[core.Object][]core.Verb{
-	core.Streams:       {core.Append, core.Read, core.Respond},
+	core.Streams:       {core.Append, core.Read, core.Respond, core.Erase},
 	core.Sources:       {core.Append, core.Respond},
 	core.Subscriptions: {core.Read, core.Define, core.Control, core.Consume},
 	core.Keys:          {core.Read, core.Write, core.Define},

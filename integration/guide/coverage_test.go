@@ -65,6 +65,7 @@ var runBy = map[blocks]string{
 	{"guides/protocols/http.md", "sh"}:               "TestCommandsOfTheHTTPPageGetTheAnswersShown",
 	{"operate/data/import.md", "plain"}:              "TestCommandsOfTheUsersPagesRun",
 	{"operate/data/import.md", "sh"}:                 "TestCommandsOfTheUsersPagesRun",
+	{"operate/data/owners.md", "sh"}:                 "TestCommandsOfTheOperationsGuideRun",
 	{"incidents", "sh"}:                              "TestCommandsOfTheOperationsGuideRun",
 	{"operate/production.md", "sh"}:                  "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets",
 	{"operate/production.md", "yaml"}:                "TestTheProductionClusterIsRestoredFromItsArchiveAndSecrets",

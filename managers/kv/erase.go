@@ -1,11 +1,14 @@
 package kv
 
 import (
+	"bytes"
 	"encoding/binary"
+	"slices"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/log"
 )
 
 // leftovers implements core.StateMachine.Leftovers: the rows of deleted buckets, until timers have
@@ -51,4 +54,49 @@ func quotes(result []byte) bool {
 		}
 	}
 	return false
+}
+
+// Stored returns the given key if the bucket has its value or its history. With below, it also returns all such keys
+// that begin with that key and a slash. A key may be returned more than once.
+func Stored(v *core.View, b Bucket, key string, below bool) (keys []string, _ error) {
+	for _, kind := range []byte{kindKey, kindHistory} {
+		first := append(idKey(kind, b.ID), key...)
+		ranges := [][2]string{{"", "\x01"}} // a zero byte ends the key of a history row
+		if below {
+			ranges = append(ranges, [2]string{"/", "/" + afterText})
+		}
+		for _, r := range ranges {
+			it := v.Scan(machineName, slices.Concat(first, []byte(r[0])), slices.Concat(first, []byte(r[1])), false)
+			for it.Next() {
+				name, _, _ := bytes.Cut(it.Key()[9:], []byte{0})
+				keys = append(keys, string(name))
+			}
+			it.Close()
+			if err := it.Err(); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return keys, nil
+}
+
+// EachPut calls a function with the key and the position of each put that a bucket's stream still has.
+func EachPut(v *core.View, bucket string, take func(key string, p event.Position)) error {
+	q := log.Query{Stream: StreamPrefix + bucket, Types: []string{typePut}}
+	q.From = v.Journal().Begin(q)
+	r := v.Journal().Read(q)
+	defer r.Close()
+	for r.Next() {
+		record := r.Record()
+		key := string(event.ScanNames(record.Event).Subject)
+		if key == "" {
+			e, err := event.DecodeEvent(record.Event)
+			if err != nil {
+				return err
+			}
+			key = e.Extensions[attrKey].String()
+		}
+		take(key, record.Position)
+	}
+	return r.Err()
 }

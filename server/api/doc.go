@@ -24,6 +24,7 @@
 //	People         locks for users of single sign-on
 //	Cluster        status, members, retention and erasure
 //	Deletions      the readers that a deletion would take events from
+//	Owners         all data of one person or tenant, and its erasure
 //	Failover       tells clients that a node is lost
 //	Admin          backups
 //	Archive        the continuous backup: its status, how long it keeps, and who writes it

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/server/api/internal/services/inspectapi"
 	"github.com/edri-io/edri/server/api/internal/services/keyapi"
 	"github.com/edri-io/edri/server/api/internal/services/linkapi"
+	"github.com/edri-io/edri/server/api/internal/services/ownerapi"
 	"github.com/edri-io/edri/server/api/internal/services/requestapi"
 	"github.com/edri-io/edri/server/api/internal/services/scheduleapi"
 	"github.com/edri-io/edri/server/api/internal/services/subscriptionapi"
@@ -31,6 +32,7 @@ func allProcedures() (t rpc.Table) {
 	inspectapi.Register(&t)
 	keyapi.Register(&t)
 	linkapi.Register(&t)
+	ownerapi.Register(&t)
 	requestapi.Register(&t)
 	scheduleapi.Register(&t)
 	subscriptionapi.Register(&t)
@@ -55,6 +57,7 @@ func mountProcedures(s *backend.Service, mux *http.ServeMux) {
 		rpcnames.WorkflowsName:     s.Config.Workflows == nil,
 		rpcnames.QueuesName:        s.Config.Workflows == nil,
 		rpcnames.RepairsName:       s.Config.Workflows == nil,
+		rpcnames.OwnersName:        s.Config.Workflows == nil,
 		rpcnames.LinksName:         s.Config.Links == nil,
 		rpcnames.AccessName:        s.Config.Access == nil,
 		rpcnames.PeopleName:        s.Config.Access == nil,

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/edri-io/edri/core"
@@ -12,6 +13,7 @@ import (
 	"github.com/edri-io/edri/server/console/internal/sections/keys"
 	"github.com/edri-io/edri/server/console/internal/sections/links"
 	"github.com/edri-io/edri/server/console/internal/sections/overview"
+	"github.com/edri-io/edri/server/console/internal/sections/owners"
 	"github.com/edri-io/edri/server/console/internal/sections/queues"
 	"github.com/edri-io/edri/server/console/internal/sections/runs"
 	"github.com/edri-io/edri/server/console/internal/sections/schedules"
@@ -31,6 +33,8 @@ type section struct {
 	// The entry is for users who may read some object of this kind, or this part of the cluster.
 	object core.Object
 	part   string
+	// verb is the right that the user needs on the object instead of core.Read, or empty.
+	verb core.Verb
 	// concerns is the kind of the overview's rows that are about the section.
 	concerns string
 }
@@ -47,6 +51,7 @@ var sections = []section{
 	{Path: "types", Name: "Types", Icon: "M6 2.5C3 2.5 5.5 8 2 8c3.5 0 1 5.5 4 5.5M10 2.5c3 0 .5 5.5 4 5.5-3.5 0-1 5.5-4 5.5", object: core.EventTypes},
 	{Path: "links", Name: "Links", Icon: "M6.5 11H5a3 3 0 0 1 0-6h1.5M9.5 5H11a3 3 0 0 1 0 6H9.5M5.5 8h5", object: core.Links, concerns: "link"},
 	{Path: "tunnels", Name: "Tunnels", Icon: "M2.5 5h11M11 2.5 13.5 5 11 7.5M13.5 11h-11M5 8.5 2.5 11 5 13.5", object: core.Streams},
+	{Path: "owners", Name: "Owners", Icon: "M10.75 5a2.75 2.75 0 1 1-5.5 0 2.75 2.75 0 0 1 5.5 0M2.5 14a5.5 4.5 0 0 1 11 0", object: core.Streams, verb: core.Erase},
 	{Path: "access", Name: "Access", Icon: "M3 7.5h10V14H3zM5 7.5V5a3 3 0 0 1 6 0v2.5", part: core.PartAccess},
 }
 
@@ -105,7 +110,7 @@ func (v *request) menu(current string) (entries []entry) {
 	}
 	for _, s := range sections {
 		_, exists := v.handler.shared.Catalog.Pages[s.Path]
-		hidden := s.object != "" && !v.MaySome(core.Read, s.object) || s.part != "" && !v.May(core.Read, core.Cluster, s.part)
+		hidden := s.object != "" && !v.MaySome(cmp.Or(s.verb, core.Read), s.object) || s.part != "" && !v.May(core.Read, core.Cluster, s.part)
 		if !exists || hidden && v.User != nil {
 			continue
 		}
@@ -128,6 +133,7 @@ func newCatalog(kept *search.Table) *ui.Catalog {
 	types.Add(catalog)
 	links.Add(catalog)
 	tunnels.Add(catalog)
+	owners.Add(catalog)
 	access.Add(catalog)
 	find.Add(catalog)
 	return catalog

@@ -19,7 +19,12 @@ func Deletion(p client.DeletionPreview) (lines []string) {
 	if others := len(p.Losses) - len(lines) + int(p.Unlisted); others > 0 {
 		lines = append(lines, "the deletion concerns "+plural.Count(others, "more reader"))
 	}
-	for _, u := range p.Unreached {
+	return append(lines, Unreached(p.Unreached)...)
+}
+
+// Unreached returns a sentence for each place that a deletion does not reach.
+func Unreached(places []client.Unreached) (lines []string) {
+	for _, u := range places {
 		lines = append(lines, unreachedText(u))
 	}
 	return lines
@@ -77,6 +82,20 @@ func unreachedText(u client.Unreached) string {
 	case "output":
 		return fmt.Sprintf("not reached: %s named like the output of a purged run; check and purge %s",
 			plural.Count(int(u.Count), "stream"), cmp.Or(u.Name, "output/ID"))
+	case "archive":
+		return "not reached: the archive (continuous backup) keeps the data until about " + Time(u.Until) + "; see 'edri archive status'"
+	case "backups":
+		return "not reached: earlier backup files, and incremental backups that build on them; take a full backup, and delete them"
+	case "exports":
+		return "not reached: exports, read models and the files of 'edri sql --db'; build them again"
+	case "quarantine":
+		return "not reached: the folder quarantine of a node that has repaired damaged files; delete its contents"
+	case "logs":
+		return "not reached: the logs of your workers"
+	case "shared":
+		return "not reached: copies in streams, keys and runs with other names, and whatever is written later"
+	case "names":
+		return "not reached: the names of the owner, and of its streams, keys and runs"
 	case "hidden":
 		return fmt.Sprintf("not reached: %s that you may not read", plural.Count(int(u.Count), "stream"))
 	case "queue":

@@ -24,7 +24,7 @@ var incidents = []struct {
 	{"refused-webhooks", regexp.MustCompile(`^the gateway's route `)},
 	{"full-disk", regexp.MustCompile(`^(\S+ has \d+ MiB free|the free space of|blobs use )`)},
 	{"damage", regexp.MustCompile(`^the states differ|; it was moved to `)},
-	{"unhealthy-node", regexp.MustCompile(`^the (clock|certificate) of|its log has been stuck|; retrying every |: it does not run|^\S+ tokens? will expire soon`)},
+	{"unhealthy-node", regexp.MustCompile(`^the (clock|certificate|erasure) of|its log has been stuck|; retrying every |: it does not run|^\S+ tokens? will expire soon`)},
 }
 
 // Incident names the page of docs/incidents that says what to do. An unknown alarm, as of a

@@ -75,6 +75,8 @@ var alarmsByIncident = map[string][]string{
 		`members.json is damaged[; it was moved to] quarantine`,
 	},
 	"unhealthy-node": {
+		`[the erasure of owner] customer/c-3 is blocked: it has 1 open run`,
+		`[the erasure of an owner is blocked]`,
 		`[the clock of] n1.ab is off by 1s`,
 		`[the certificate of node] n1 expires`,
 		`2 tokens [will expire soon]`,

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/links"
 	"github.com/edri-io/edri/router/tunnels"
+	"github.com/edri-io/edri/server/owners"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -29,6 +30,7 @@ type Set struct {
 	Links     *links.Machine
 	Tunnels   *tunnels.Tunnels
 	Blobs     *blobs.Machine
+	Owners    *owners.Machine
 }
 
 // New returns connected state machines. They check commits against the limits.
@@ -47,11 +49,12 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 	s.Schedules.Runs = s.Workflows
 	s.Workflows.Tell(s.Schedules)
 	s.Workflows.Delay(s.Schedules)
+	s.Owners = owners.New(s.Blobs)
 	return s
 }
 
 // List returns the machines for core.NewMux. The state hash depends on their order, so a new
 // machine goes last.
 func (s *Set) List() []core.Machine {
-	return []core.Machine{s.Timers, s.Router, s.Keys, s.Schedules, s.Workflows, s.Access, s.Types, s.Links, s.Tunnels, s.Blobs}
+	return []core.Machine{s.Timers, s.Router, s.Keys, s.Schedules, s.Workflows, s.Access, s.Types, s.Links, s.Tunnels, s.Blobs, s.Owners}
 }

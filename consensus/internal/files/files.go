@@ -37,6 +37,7 @@ type Files struct {
 	Entries BaseLog        // the log as Raft sees it
 	News    transport.News // on the leader: tracks new entries and commits that the followers must be told of
 	truncation
+	logErased atomic.Uint64 // see LogErased
 
 	flushing   sync.Mutex // held during a flush, and while the state is replaced
 	applying   sync.Mutex // held while Raft's entries change the state

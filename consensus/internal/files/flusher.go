@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
@@ -219,6 +220,12 @@ func (f *Files) Truncate(r *raft.Raft, trailing uint64) error {
 	f.compacted.Store(index)
 	return nil
 }
+
+// LogErased returns the position of the last erasure whose earlier entries are known to have left the Raft log's files.
+func (f *Files) LogErased() event.Position { return event.Position(f.logErased.Load()) }
+
+// SetLogErased sets the result of LogErased.
+func (f *Files) SetLogErased(erasure event.Position) { f.logErased.Store(uint64(erasure)) }
 
 // MinTrailingLogs is the minimum number of entries that a truncation keeps. It prevents a gap between the state and the
 // log, because Raft's internal entries do not advance the state's index.

@@ -27,13 +27,14 @@ type Health struct {
 	Disk    *disk.Disk
 	Reports *Reports
 
-	stalled  func() time.Duration            // how long the current write to the Raft log has taken
-	logHeld  func() bool                     // whether a snapshot transfer prevents log truncation
-	tailed   func() bool                     // whether readers on this node wait for new events
-	setEager func(followers []raft.ServerID) // sets the followers that are told of each commit at once
-	writes   Writes
-	handover Handover
-	Archive  Archive // set before the node opens
+	stalled   func() time.Duration            // how long the current write to the Raft log has taken
+	logHeld   func() bool                     // whether a snapshot transfer prevents log truncation
+	logErased func() event.Position           // the last erasure that is finished in the Raft log
+	tailed    func() bool                     // whether readers on this node wait for new events
+	setEager  func(followers []raft.ServerID) // sets the followers that are told of each commit at once
+	writes    Writes
+	handover  Handover
+	Archive   Archive // set before the node opens
 
 	pulseNow  chan struct{}
 	Diverged  atomic.Bool
@@ -79,14 +80,15 @@ type Handover interface {
 func New(s shared.Env, peers Network, support Support, space *disk.Disk, f *files.Files, tailed func() bool, writes Writes, handover Handover) *Health {
 	return &Health{
 		Env: s, peers: peers, support: support, Reports: newReports(),
-		Disk:     space,
-		stalled:  func() time.Duration { return f.Log.Stalled() }, // a closure, since the log is not open yet
-		logHeld:  f.LogHeld,
-		tailed:   tailed,
-		setEager: func(followers []raft.ServerID) { f.News.SetEager(followers) },
-		writes:   writes,
-		handover: handover,
-		pulseNow: make(chan struct{}, 1),
+		Disk:      space,
+		stalled:   func() time.Duration { return f.Log.Stalled() }, // a closure, since the log is not open yet
+		logHeld:   f.LogHeld,
+		logErased: f.LogErased,
+		tailed:    tailed,
+		setEager:  func(followers []raft.ServerID) { f.News.SetEager(followers) },
+		writes:    writes,
+		handover:  handover,
+		pulseNow:  make(chan struct{}, 1),
 
 		lastCheck: lastCheck{away: map[raft.ServerID]outage.Outage{}},
 	}
@@ -238,7 +240,7 @@ func (h *Health) pulse() Pulse {
 		support:  h.support,
 
 		checkpoint: state.Meta().Checkpoint,
-		erased:     state.Erased(),
+		erased:     min(state.Erased(), h.logErased()),
 		tailed:     h.tailed(),
 		roundTrips: h.Distances.All(),
 	}

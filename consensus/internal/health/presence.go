@@ -102,3 +102,19 @@ func (h *Health) AnnounceStop() (wait func()) {
 		}
 	}
 }
+
+// AllFollow reports whether all members answer this node. On the leader, their logs must also reach the given index.
+func (h *Health) AllFollow(members []raft.ServerID, index uint64) bool {
+	reports := h.Reports.All()
+	for _, member := range members {
+		if member == h.ServerID {
+			continue
+		}
+		r := reports[member]
+		away := r.at.IsZero() || !r.failed.IsZero() || !r.stopped.IsZero()
+		if away || h.Leads() && h.peers.Match(member) < index {
+			return false
+		}
+	}
+	return true
+}

@@ -5,10 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hashicorp/raft"
-
-	"github.com/edri-io/edri/consensus/internal/files"
-	"github.com/edri-io/edri/consensus/internal/shared"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
@@ -19,7 +15,7 @@ import (
 // repeats them all.
 func (p *Packing) erase(ctx context.Context) error {
 	state := p.Core.Load()
-	erasure, err := p.eraseLog(state)
+	erasure, err := p.eraseLog(ctx, state)
 	if err != nil {
 		p.Fail(err)
 		return err
@@ -97,44 +93,4 @@ func (p *Packing) awaitCopies(context.Context, *core.State, event.Position) (boo
 
 func (p *Packing) wipeState(ctx context.Context, state *core.State, _ event.Position) (bool, error) {
 	return true, state.Store().Wipe(ctx, p.Pace(state, func() int64 { return packRate }))
-}
-
-const (
-	// eraseLogAfter is how long an erasure waits before it truncates the Raft log. A node that was away for less time
-	// can still catch up from the other nodes' logs.
-	eraseLogAfter = 30 * time.Minute
-	// padBytes is how much padding is added to the Raft log each second during an erasure. Without padding, an idle
-	// cluster would never fill and delete the file with the old entries.
-	padBytes = 512 << 10
-	// Padding stops if more than maxUnarchivedPadding bytes of the log await upload. A working archive never lags that
-	// far.
-	maxUnarchivedPadding = 16 << 20
-)
-
-// eraseLog removes the entries before the latest erasure from the Raft log, and returns the erasure's position. Only
-// full log files can be deleted, so it fills the last file with padding.
-func (p *Packing) eraseLog(state *core.State) (event.Position, error) {
-	v := state.View()
-	defer v.Close()
-	erasure, err := v.Erasure()
-	r := p.Raft.Load()
-	if err != nil || r == nil || erasure.Position == 0 || p.files.Log.Oldest() > erasure.Index || p.files.LogHeld() {
-		return erasure.Position, err
-	}
-	record, err := v.Journal().Get(erasure.Position)
-	if err == nil && p.Clocks.Now()-record.Stamp < int64(eraseLogAfter) {
-		return erasure.Position, nil
-	}
-	if err := p.files.Truncate(r, files.MinTrailingLogs); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
-		p.Logger.Warn("raft log was not truncated", "error", err)
-	}
-	if free := p.files.Entries.Deletable(); free < erasure.Index || p.files.Log.BytesSince(free) > maxUnarchivedPadding {
-		return erasure.Position, nil // the log cannot be truncated before its upload, so padding would only grow it
-	}
-	size := padBytes
-	if file := p.files.Config.LogSegmentBytes; file > 0 {
-		size = min(size, file/4)
-	}
-	p.writes.SubmitInternal(func(waiter uint64) []byte { return core.PadCommit(size, waiter) }, shared.LogRefusal(p.Logger, "pad raft log"))
-	return erasure.Position, nil
 }

@@ -37,13 +37,17 @@ type Packing struct {
 	files  *files.Files
 	writes Writes
 
+	// AllFollow reports whether all members can do without the entries before an index. Set it before Run.
+	AllFollow func(members []raft.ServerID, index uint64) bool
+
 	archived bool // the node has an archive
+	pending  logErasure
 }
 
 // Writes lets an erasure submit its commits.
 type Writes struct {
-	Propose        func(ctx context.Context, op uint32, body []byte) error
-	SubmitInternal func(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
+	Propose func(ctx context.Context, op uint32, body []byte) error
+	Execute func(ctx context.Context, build func(waiter uint64) []byte) error
 }
 
 // New returns a Packing. room measures the disk, and archived says whether the node has an archive.

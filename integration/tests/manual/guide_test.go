@@ -32,7 +32,8 @@ func operatorsPages(t *testing.T) []string {
 	incidents, err := filepath.Glob("../docs/incidents/*.md")
 	harness.Must(t, err)
 	return append(incidents, operationsGuide, referencePage, exitCodesPage, upgradesPage,
-		"../docs/operate/backup/files.md", "../docs/operate/data/retention.md", "../docs/operate/subscriptions/monitor.md")
+		"../docs/operate/backup/files.md", "../docs/operate/data/retention.md", "../docs/operate/data/owners.md",
+		"../docs/operate/subscriptions/monitor.md")
 }
 
 // Each chapter gets three new nodes, so it cannot depend on another, unless it is one of the continuations.

@@ -304,4 +304,6 @@ const (
 	// NarrowRunHolds lets retention rules delete the events that a new run has not waited for. A rule then remembers
 	// the types of the events that it has deleted.
 	NarrowRunHolds = 8
+	// Owners adds the job that erases all data of an owner.
+	Owners = 8
 )

@@ -190,6 +190,10 @@ const (
 	AbortBlob    = 235
 	DeleteBlob   = 236
 	SetBlobQuota = 237
+
+	// Package server/owners. The cluster's own.
+	SaveOwnerErasure = 250
+	PurgeOwnerEvents = 251
 )
 
 // OfMachine reports whether a number lies in a range of the state machines.

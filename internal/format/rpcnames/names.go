@@ -110,6 +110,11 @@ const LossesListProcedure = "/edri.v1.Losses/List"
 const LossesDismissOfSubscriptionProcedure = "/edri.v1.Losses/DismissOfSubscription"
 const LossesDismissOfLinkProcedure = "/edri.v1.Losses/DismissOfLink"
 
+const OwnersName = "edri.v1.Owners"
+const OwnersShowProcedure = "/edri.v1.Owners/Show"
+const OwnersEraseProcedure = "/edri.v1.Owners/Erase"
+const OwnersGetErasureProcedure = "/edri.v1.Owners/GetErasure"
+
 const PeopleName = "edri.v1.People"
 const PeopleLockProcedure = "/edri.v1.People/Lock"
 

@@ -31,11 +31,16 @@ dead/SUBSCRIPTION. Queue keys may contain personal data, such as a customer id. 
 work with a key is waiting or running, the queue keeps only a hash of that key. The
 command lists the places from which it cannot erase data.
 
-The Raft log keeps recent commits for up to one more hour. Earlier backups still contain
-the events, and so do incremental backups that build on them. After an erasure, make your
-next backup a full backup. An archive keeps the events for its --keep period plus one day;
-'edri archive status' says until when. Stream names and the times and hashes of the events
-are not erased.`,
+The erasure also covers the Raft logs, in which the nodes replicate commits. While a node
+is down, the other nodes keep their logs for it for 30 minutes. With an archive, they keep
+their logs until these are uploaded.
+
+Earlier backups still contain the events, and so do incremental backups that build on them.
+After an erasure, make your next backup a full backup. An archive keeps the events for its
+--keep period plus one day, and the command says until when. Stream names and the times and
+hashes of the events are not erased.
+
+To erase all data of one person or tenant in one step, use 'edri owner erase'.`,
 		Example: `  edri streams purge --stream-prefix customer-7/ && edri retention erase
   edri retention erase --no-wait`,
 		Args: cobra.NoArgs,
@@ -61,10 +66,18 @@ func erase(ctx context.Context, a *app.App, wait bool) error {
 	}
 	defer c.Close()
 	position, err := c.Erase(ctx)
-	if err != nil || !wait {
+	if err != nil {
 		return err
 	}
-	return c.WaitErased(ctx, position, func(servers []string) {
+	if !wait {
+		fmt.Fprintln(a.Stderr, "started: the nodes are erasing the deleted data from their files and their Raft logs")
+		return nil
+	}
+	err = c.WaitErased(ctx, position, func(servers []string) {
 		fmt.Fprintf(a.Stderr, "waiting for %s\n", strings.Join(servers, ", "))
 	})
+	if err == nil {
+		fmt.Fprintln(a.Stderr, "done: the deleted data has left the files and the Raft logs of all nodes")
+	}
+	return err
 }

@@ -51,7 +51,7 @@ func previewDeletion(ctx context.Context, s *backend.Service, f *wire.Frame[edri
 	case *edriv1.PreviewDeletionRequest_Rule:
 		err = p.rule(r.Rule)
 	case *edriv1.PreviewDeletionRequest_Erase:
-		err = p.addUnreached(nil)
+		err = p.erasure()
 	default:
 		err = event.Errorf(event.CodeInvalid, "nothing to preview: give purge, purge_prefix, retention, rule or erase")
 	}
@@ -219,6 +219,17 @@ func (p *preview) add(d core.Deletion) (err error) {
 		return p.addUnreached(&d)
 	}
 	return nil
+}
+
+func (p *preview) erasure() error {
+	until, err := p.v.ArchiveKeepsUntil(p.now)
+	if err != nil {
+		return err
+	}
+	if until != 0 {
+		p.answer.Unreached = append(p.answer.Unreached, &edriv1.Unreached{Kind: "archive", Until: until})
+	}
+	return p.addUnreached(nil)
 }
 
 func (p *preview) addUnreached(purge *core.Deletion) error {

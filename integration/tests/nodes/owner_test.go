@@ -1,0 +1,172 @@
+package nodes_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/integration/harness"
+	"github.com/edri-io/edri/internal/base/slow"
+)
+
+// The marker of an erased customer is in no file of any node, although the leader was killed in each phase. It is only
+// in the archive, which the receipt names. The neighbor's name begins with the customer's, and its data is unchanged.
+func TestAnErasedOwnerIsInNoFileOfAnyNode(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	archive := t.TempDir()
+	c := harness.Start(t, 3, "--segment-bytes", "64KiB", "--archive", archive, "--archive-lag", "100ms")
+	ctx := harness.Within(t, 2*time.Minute)
+	api := harness.Connect(t, c.URLs()...)
+	erased := customer{t, ctx, api, "customer/c-3", "Qx7ZpW3kVj9R"}
+	neighbor := customer{t, ctx, api, "customer/c-30", "mB4tLy8HcN2d"}
+	stopWorkers := startWorkers(t, ctx, api)
+	neighbor.plant()
+	erased.plant()
+	awaitCompressedMarkers(erased, c.Nodes()[0])
+	before := neighbor.everything()
+
+	owner := api.Owner(erased.name)
+	if _, err := owner.StartErasure(ctx, client.RefuseOpenRuns); event.CodeOf(err) != event.CodeCheckFailed {
+		t.Fatalf("with an open run: got %v, want check_failed", err)
+	}
+	shown, err := owner.Show(ctx)
+	harness.Must(t, err)
+	_, err = owner.StartErasure(ctx, client.CancelOpenRuns)
+	harness.Must(t, err)
+	for _, phases := range [][]string{{"runs", "data"}, {"data", "disks"}, {"disks"}} {
+		killLeaderIn(t, ctx, c, owner, phases)
+	}
+	receipt, err := owner.WaitErased(ctx, nil)
+	harness.Must(t, err)
+
+	// The search comes first, and the nodes stand still for it, so that nothing is erased after the receipt.
+	for _, n := range c.Nodes() {
+		harness.Must(t, n.Pause())
+	}
+	for _, n := range c.Nodes() {
+		if found := searchFiles(t, erased.marker, n.DataDir, n.LogPath); len(found) > 0 {
+			t.Errorf("%s still has the marker: %v", n.Name, found)
+		}
+		if found := searchFiles(t, neighbor.marker, n.DataDir); len(placesIn(found)) != len(places) {
+			t.Errorf("%s has the neighbor's marker only in %v", n.Name, placesIn(found))
+		}
+	}
+	for _, n := range c.Nodes() {
+		harness.Must(t, n.Resume())
+	}
+	if receipt.Counts != shown.Counts {
+		t.Errorf("the receipt counts %+v, and the dry run %+v", receipt.Counts, shown.Counts)
+	}
+	if u := receipt.Unreached[0]; u.Kind != "archive" || u.Until.Before(time.Now().Add(7*24*time.Hour)) {
+		t.Errorf("the receipt begins with %+v, want the archive for more than a week", u)
+	}
+	audit, err := api.Get(ctx, receipt.Receipt, client.ReadOptions{Consistency: client.Linearizable})
+	if err != nil || audit.Type != "edri.owner.erased" || !strings.Contains(string(audit.Data), `"kind":"archive"`) {
+		t.Errorf("the receipt's event is %s %s, %v", audit.Type, audit.Data, err)
+	}
+	if after, err := owner.Show(ctx); err != nil || after.Counts != (client.OwnerCounts{}) {
+		t.Errorf("the owner still has %+v, %v", after.Counts, err)
+	}
+	if after := neighbor.everything(); !slices.Equal(after, before) {
+		t.Errorf("the neighbor had\n%s\nand has\n%s", strings.Join(before, "\n"), strings.Join(after, "\n"))
+	}
+	neighbor.finishOpenRun()
+	stopWorkers()
+}
+
+// killLeaderIn kills the leader once the erasure is in one of the phases, and starts it again when it has a successor.
+func killLeaderIn(t *testing.T, ctx context.Context, c *cluster.Cluster, owner client.Owner, phases []string) {
+	t.Helper()
+	leader := harness.Leader(t, c)
+	var e client.OwnerErasure
+	for !slices.Contains(phases, e.Phase) && !e.Done() {
+		var err error
+		e, err = owner.Erasure(ctx)
+		if e.Blocked != "" {
+			err = errors.New(e.Blocked)
+		}
+		harness.Must(t, err)
+	}
+	t.Logf("%s is killed in the phase %s", leader.Name, e.Phase)
+	harness.Must(t, leader.Kill())
+	harness.Leader(t, c)
+	harness.Must(t, leader.Start())
+	harness.Must(t, leader.WaitReady(ctx))
+}
+
+// awaitCompressedMarkers shows that the search works: it waits until a node's compressed rows have the marker of each
+// place.
+func awaitCompressedMarkers(c customer, n *cluster.Node) {
+	_, err := c.api.Append(c.ctx, "filler", event.ExpectAny, event.Event{Source: "/test", Type: "filled", Data: make([]byte, 100<<10)})
+	harness.Must(c.T, err)
+	c.append("filler", "filled", "")
+	for {
+		harness.Must(c.T, n.Pause())
+		found := searchFiles(c.T, c.marker, n.DataDir)
+		harness.Must(c.T, n.Resume())
+		// A delayed event and a schedule are only in the state.
+		maps.DeleteFunc(found, func(file string, _ []string) bool {
+			return !strings.HasSuffix(file, compressedRows) && !strings.HasSuffix(file, "state.db")
+		})
+		inRows := maps.Clone(found)
+		maps.DeleteFunc(inRows, func(file string, _ []string) bool { return !strings.HasSuffix(file, compressedRows) })
+		if len(placesIn(found)) == len(places) && len(placesIn(inRows)) >= len(places)-2 {
+			return
+		}
+		select {
+		case <-c.ctx.Done():
+			c.Fatalf("the files have the marker of %v, and compressed rows that of %v; want %v", placesIn(found), placesIn(inRows), places)
+		case <-time.After(250 * time.Millisecond):
+		}
+	}
+}
+
+// everything returns all that clients can read of the customer's data.
+func (c customer) everything() (lines []string) {
+	add := func(value any, err error) {
+		c.Helper()
+		harness.Must(c.T, err)
+		if line := fmt.Sprintf("%+v", value); strings.Contains(line, c.marker) || strings.Contains(line, c.name) {
+			lines = append(lines, line)
+		}
+	}
+	for e, err := range c.api.Read(c.ctx, client.Query{Consistency: client.Linearizable}) {
+		add(fmt.Sprint(e.Position, e.Stream, e.Subject, string(e.Data)), err)
+	}
+	for k, err := range c.api.Bucket(bucket).List(c.ctx, "", client.KeyReadOptions{}) {
+		harness.Must(c.T, err)
+		history, _, err := c.api.Bucket(bucket).History(c.ctx, k.Key, client.KeyReadOptions{})
+		for _, k := range history {
+			add(fmt.Sprint(k.Key, k.Revision, string(k.Value)), err)
+		}
+	}
+	for r, err := range c.api.ListRuns(c.ctx, "", client.ListOptions{}) {
+		add(fmt.Sprint(r.ID, r.Number, r.Status, string(r.Memo)), err)
+	}
+	for d, err := range c.api.DelayedEvents(c.ctx, client.DelayedQuery{}) {
+		add(string(d.Event.Data), err)
+	}
+	for d, err := range c.api.DeadLetters(c.ctx, "parks", client.Linearizable) {
+		add(d, err)
+	}
+	for b, err := range c.api.Blobs(c.ctx, "") {
+		harness.Must(c.T, err)
+		reader, err := c.api.OpenBlob(c.ctx, b.ID)
+		harness.Must(c.T, err)
+		content, err := io.ReadAll(reader)
+		add(b.ID+strings.TrimSpace(string(content)), errors.Join(err, reader.Close()))
+	}
+	report, err := c.api.Owner(c.name).Show(c.ctx)
+	add(fmt.Sprintf("%s: %+v", c.name, report.Counts), err)
+	return lines
+}

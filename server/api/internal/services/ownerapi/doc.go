@@ -1,0 +1,2 @@
+// Package ownerapi has the handlers for the service Owners.
+package ownerapi

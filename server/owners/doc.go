@@ -1,0 +1,22 @@
+// Package owners finds and erases all data of one person or tenant.
+//
+// An owner is a prefix of names, so no other state machine knows about owners. The state machine here only stores the
+// progress of each erasure. The leader does the work, with the ordinary operations of the other machines (lead.go).
+//
+//	runs ──▶ data ──▶ disks ──▶ done
+//	  ▲        │
+//	  └────────┘ a run was started meanwhile
+//
+// Each step begins with a search of the state and the journal (find.go), and deletes what it has found (lead_delete.go).
+// So a new leader needs no cursor. Data by which other data is found is deleted last: a request after its response, and a
+// run after its children. Only the ids of runs outside the prefix would be lost that way, so the row stores them first.
+//
+// The search has the cluster's rights, because a list silently omits what its caller may not read. The rights of the
+// principal who started the erasure are checked against the result, before each step.
+//
+//	key        row
+//	'o' owner  BE8 revision | BE8 position of the last audit event | Erasure as JSON, while it is open
+//	'd' owner  the same, once it is done
+//
+// Apply does not read the JSON. The row holds only names and numbers, because it is never erased.
+package owners

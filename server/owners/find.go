@@ -1,0 +1,334 @@
+package owners
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/blobs"
+	"github.com/edri-io/edri/cron"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/blob"
+	"github.com/edri-io/edri/internal/format/runoutput"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/managers/kv"
+	"github.com/edri-io/edri/workflows/engine"
+)
+
+// Counts says how much data an owner has. The API's OwnerCounts explains the fields.
+type Counts struct {
+	Streams       uint64 `json:"streams"`
+	Events        uint64 `json:"events"`
+	Keys          uint64 `json:"keys"`
+	Runs          uint64 `json:"runs"`
+	OpenRuns      uint64 `json:"open_runs"`
+	Histories     uint64 `json:"histories"`
+	Schedules     uint64 `json:"schedules"`
+	DelayedEvents uint64 `json:"delayed_events"`
+	Blobs         uint64 `json:"blobs"`
+	BlobBytes     uint64 `json:"blob_bytes"`
+}
+
+// atLeast returns the higher of the two numbers in each field.
+func (c Counts) atLeast(o Counts) Counts {
+	return Counts{
+		Streams: max(c.Streams, o.Streams), Events: max(c.Events, o.Events), Keys: max(c.Keys, o.Keys),
+		Runs: max(c.Runs, o.Runs), OpenRuns: max(c.OpenRuns, o.OpenRuns), Histories: max(c.Histories, o.Histories),
+		Schedules: max(c.Schedules, o.Schedules), DelayedEvents: max(c.DelayedEvents, o.DelayedEvents),
+		Blobs: max(c.Blobs, o.Blobs), BlobBytes: max(c.BlobBytes, o.BlobBytes),
+	}
+}
+
+// Found is the data that an owner has at one position.
+type Found struct {
+	Counts Counts
+
+	scope     *Scope
+	runs      []engine.Run // oldest first, so parents come before their children
+	schedules []string
+	delayed   []eventID
+	keys      map[string]bool // by BUCKET/KEY; true if the state has the key or its history
+	hasBlobs  bool            // the prefix has blobs or unfinished uploads
+	runBlobs  []string        // the ids of the blobs that runs outside the prefix have stored
+
+	streams   []core.StreamHead // also those without events
+	histories map[string]bool   // ids of runs
+	puts      []event.Position  // of the keys
+}
+
+type eventID struct{ source, id string }
+
+// Find searches the state and the journal.
+func Find(v *core.View, s *Scope) (*Found, error) {
+	f, err := findInState(v, s)
+	if err != nil {
+		return nil, err
+	}
+	for _, find := range []func(*core.View) error{f.findStreams, f.findHistories, f.findPuts} {
+		if err := find(v); err != nil {
+			return nil, err
+		}
+	}
+	f.Counts.Keys, f.Counts.Histories = uint64(len(f.keys)), uint64(len(f.histories))
+	return f, nil
+}
+
+// findInState is the part of Find that reads no events.
+func findInState(v *core.View, s *Scope) (*Found, error) {
+	f := &Found{scope: s, keys: map[string]bool{}, histories: map[string]bool{}}
+	for _, find := range []func(*core.View) error{f.findRuns, f.findSchedules, f.findDelayed, f.findKeys, f.findBlobs} {
+		if err := find(v); err != nil {
+			return nil, err
+		}
+	}
+	return f, nil
+}
+
+// Rights returns all that the erasure of the data needs. Their errors do not reveal names that the caller may not read.
+func (f *Found) Rights() []core.Right {
+	rights := f.scope.Rights()
+	add := func(verb core.Verb, object core.Object, name, kind string) {
+		rights = append(rights, core.Right{Verb: verb, Object: object, Name: name, Of: kind + " of owner " + f.scope.Owner})
+	}
+	seen := map[string]bool{}
+	for _, r := range f.runs {
+		if !seen[r.Type] {
+			seen[r.Type] = true
+			add(core.Control, core.Workflows, r.Type, "a run")
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.keys)) {
+		add(core.Write, core.Keys, name, "a key")
+	}
+	if f.hasBlobs {
+		add(core.Write, core.Blobs, f.scope.Owner+"/*", "the blobs")
+	}
+	for _, id := range f.runBlobs {
+		add(core.Write, core.Blobs, id, "a blob")
+	}
+	for _, name := range f.schedules {
+		add(core.Define, core.Schedules, name, "a schedule")
+	}
+	return rights
+}
+
+func (f *Found) isEmpty() bool { return f.Counts == Counts{} && !f.hasBlobs }
+
+func (f *Found) findRuns(v *core.View) (err error) {
+	f.runs, err = engine.Family(v, f.scope.owns, f.scope.Origins)
+	for _, r := range f.runs {
+		f.histories[r.ID] = true
+		f.Counts.Runs++
+		if !r.Run.Ended {
+			f.Counts.OpenRuns++
+		}
+	}
+	return err
+}
+
+// findBlobs also finds the blobs of runs outside the prefix. A step names a blob after its run by default. An earlier run
+// with the same id may have had another owner, so only the blobs from the run's own time count.
+func (f *Found) findBlobs(v *core.View) (err error) {
+	if f.hasBlobs, err = blobs.HasUnder(v, f.scope.Owner+"/"); err != nil {
+		return err
+	}
+	count := func(b blob.Info) {
+		f.Counts.Blobs++
+		f.Counts.BlobBytes += uint64(b.Size)
+	}
+	if err := eachBlob(v, f.scope.Owner, count); err != nil {
+		return err
+	}
+	for _, r := range f.runs {
+		if f.scope.owns(r.ID) {
+			continue
+		}
+		err := eachBlob(v, r.ID, func(b blob.Info) {
+			created := b.Created.UnixNano()
+			if name, _, _ := strings.CutLast(b.ID, "/"); name == r.ID && created >= r.Started && (r.Ended == 0 || created <= r.Ended) {
+				f.runBlobs = append(f.runBlobs, b.ID)
+				count(b)
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// eachBlob passes on the blobs with a name, and those with names below it.
+func eachBlob(v *core.View, name string, take func(blob.Info)) error {
+	for after := ""; ; {
+		page, more, err := blobs.List(v, name+"/", after, 1000)
+		for _, b := range page {
+			take(b)
+			after = b.ID
+		}
+		if err != nil || !more {
+			return err
+		}
+	}
+}
+
+func (f *Found) findSchedules(v *core.View) error {
+	for s, err := range cron.Schedules(v, f.scope.Owner, "") {
+		if err != nil {
+			return err
+		}
+		if f.scope.owns(s.Name) {
+			f.schedules = append(f.schedules, s.Name)
+			f.Counts.Schedules++
+		}
+	}
+	return nil
+}
+
+func (f *Found) findDelayed(v *core.View) error {
+	for d, err := range cron.DelayedEvents(v, "", "", nil) {
+		if err != nil {
+			return err
+		}
+		if !f.scope.ownsStream(d.Stream) {
+			continue
+		}
+		h, err := event.ScanHeader(d.Event)
+		if err != nil {
+			return err
+		}
+		f.delayed = append(f.delayed, eventID{string(h.Source), string(h.ID)})
+		f.Counts.DelayedEvents++
+	}
+	return nil
+}
+
+func (f *Found) findKeys(v *core.View) error {
+	for b, err := range kv.Buckets(v, "", "") {
+		if err != nil {
+			return err
+		}
+		for _, key := range append(f.furtherKeys(b.Name), f.scope.Owner) {
+			stored, err := kv.Stored(v, b, key, key == f.scope.Owner)
+			if err != nil {
+				return err
+			}
+			for _, key := range stored {
+				f.keys[b.Name+"/"+key] = true
+			}
+		}
+	}
+	return nil
+}
+
+// furtherKeys returns the keys that the scope names in a bucket.
+func (f *Found) furtherKeys(bucket string) (keys []string) {
+	for _, name := range f.scope.Keys {
+		if key, found := strings.CutPrefix(name, bucket+"/"); found {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// findPuts reads the streams of all buckets, also of deleted ones. They have each value that a key ever had.
+func (f *Found) findPuts(v *core.View) error {
+	streams, _, err := v.Streams(event.KeyStreamPrefix, "", math.MaxInt)
+	if err != nil {
+		return err
+	}
+	for _, s := range streams {
+		bucket := strings.TrimPrefix(s.Name, event.KeyStreamPrefix)
+		further := f.furtherKeys(bucket)
+		err := kv.EachPut(v, bucket, func(key string, p event.Position) {
+			if !f.scope.owns(key) && !slices.Contains(further, key) {
+				return
+			}
+			f.puts = append(f.puts, p)
+			name := bucket + "/" + key
+			if !f.keys[name] {
+				f.keys[name] = false
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *Found) findStreams(v *core.View) error {
+	for _, prefix := range []string{"", scheduleStreamPrefix} {
+		streams, err := streamsUnder(v, prefix+f.scope.Owner)
+		if err != nil {
+			return err
+		}
+		f.streams = append(f.streams, streams...)
+	}
+	for _, name := range sortedSet(slices.Clone(f.scope.Streams)) {
+		s, err := v.Stream(name)
+		if err != nil && event.CodeOf(err) != event.CodeNotFound {
+			return err
+		}
+		if err == nil && !f.scope.owns(strings.TrimPrefix(name, scheduleStreamPrefix)) {
+			f.streams = append(f.streams, s)
+		}
+	}
+	for _, s := range f.streams {
+		before := f.Counts.Events
+		if err := read(v, log.Query{Stream: s.Name}, func(event.Position) bool { f.Counts.Events++; return true }); err != nil {
+			return err
+		}
+		if f.Counts.Events > before {
+			f.Counts.Streams++
+		}
+	}
+	return nil
+}
+
+// findHistories also finds what deleted runs have left.
+func (f *Found) findHistories(v *core.View) error {
+	for prefix, types := range map[string][]string{event.RunStreamPrefix: nil, runoutput.StreamPrefix: {runoutput.TypePart, runoutput.TypeDone}} {
+		streams, err := streamsUnder(v, prefix+f.scope.Owner)
+		if err != nil {
+			return err
+		}
+		for _, s := range streams {
+			err := read(v, log.Query{Stream: s.Name, Types: types}, func(event.Position) bool {
+				f.histories[strings.TrimPrefix(s.Name, prefix)] = true
+				return false
+			})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// streamsUnder returns the stream with a name, and the streams below that name.
+func streamsUnder(v *core.View, name string) ([]core.StreamHead, error) {
+	streams, _, err := v.Streams(name+"/", "", math.MaxInt)
+	if err != nil {
+		return nil, err
+	}
+	s, err := v.Stream(name)
+	if event.CodeOf(err) == event.CodeNotFound {
+		return streams, nil
+	}
+	return append(streams, s), err
+}
+
+// read passes the positions of the readable events that match a query to a function, until it returns false.
+func read(v *core.View, q log.Query, take func(event.Position) bool) error {
+	q.From = max(q.From, v.Journal().Begin(q))
+	if q.To != 0 && q.From > q.To {
+		return nil
+	}
+	r := v.Journal().Read(q)
+	defer r.Close()
+	for r.Next() && take(r.Record().Position) {
+	}
+	return r.Err()
+}

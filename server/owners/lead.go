@@ -1,0 +1,223 @@
+package owners
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/blobs"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
+)
+
+const (
+	// stepPause is the least time between two steps of an erasure. A step that has only waited is followed by a pause of
+	// idleFactor times its duration, because its search may be long.
+	stepPause  = 250 * time.Millisecond
+	idleFactor = 4
+	// blockedPause is the least time between two tries of a blocked erasure.
+	blockedPause = 2 * time.Second
+	// maxRounds is how often an owner's data is deleted before the erasure reports that somebody keeps writing.
+	maxRounds = 10
+	// shareFor is how long owners wait for an unfinished erasure of the disks, before they start the next one anyway.
+	// They share that next one, since each makes all nodes rewrite files.
+	shareFor = time.Hour
+)
+
+// Node is the part of the leading node that erases owners; see consensus.Node.
+type Node interface {
+	blobs.Node
+	Now() int64
+	Paused() error
+	PurgeStream(ctx context.Context, stream string, before event.Revision) error
+	Erase(ctx context.Context) (event.Position, error)
+}
+
+// Leader erases owners, on the leading node. All fields are required.
+type Leader struct {
+	Node Node
+	// Erased returns the position of the last erasure of the disks that all members have finished.
+	Erased func() (event.Position, error)
+	// As returns a context in which commits name a principal, and the check of that principal's current rights.
+	As func(ctx context.Context, principal string) (_ context.Context, needs func(...core.Right) error)
+	// Blocked receives the erasures that need a person, after each step.
+	Blocked func([]*Erasure)
+	Logger  *slog.Logger
+}
+
+// progress is the leader's memory of an erasure. A new leader does without it.
+type progress struct {
+	revision uint64          // of the row after the last step; a request has changed any other
+	next     time.Time       // the earliest time of the next step
+	rounds   int             // how often the data was deleted
+	canceled map[uint64]bool // the numbers of runs
+}
+
+// Lead works on the open erasures until ctx ends.
+func (l Leader) Lead(ctx context.Context) error {
+	defer l.Blocked(nil)
+	known := map[string]*progress{}
+	for timing.Sleep(ctx, stepPause) == nil {
+		v := l.Node.View()
+		open, err := openErasures(v)
+		v.Close()
+		if err != nil {
+			return err
+		}
+		known = l.stepAll(ctx, open, known)
+	}
+	return nil
+}
+
+func (l Leader) stepAll(ctx context.Context, open []*Erasure, known map[string]*progress) map[string]*progress {
+	kept := map[string]*progress{}
+	var blocked []*Erasure
+	for _, e := range open {
+		p := known[e.Owner]
+		if p == nil || p.revision != e.revision {
+			p = &progress{canceled: map[uint64]bool{}}
+		}
+		if !time.Now().Before(p.next) && l.Node.Paused() == nil {
+			l.try(ctx, e, p)
+		}
+		p.revision = e.revision
+		kept[e.Owner] = p
+		if e.Blocked != "" {
+			blocked = append(blocked, e)
+		}
+	}
+	l.Blocked(blocked)
+	return kept
+}
+
+// try takes a step, and records whether the erasure is blocked.
+func (l Leader) try(ctx context.Context, e *Erasure, p *progress) {
+	ctx, needs := l.As(ctx, e.StartedBy)
+	began, rounds := time.Now(), p.rounds
+	err := l.Node.Await(ctx, true, 0)
+	if err == nil && e.Phase == PhaseDisks {
+		err = l.eraseDisks(ctx, e)
+	} else if err == nil {
+		err = l.deleteData(ctx, e, p, needs)
+	}
+	if p.rounds == rounds {
+		p.next = time.Now().Add(idleFactor * time.Since(began))
+	}
+	blocked := ""
+	switch event.CodeOf(err) {
+	case "":
+	case event.CodeUnavailable, event.CodeOutcomeUnknown, event.CodeOverloaded, event.CodeRevisionConflict, event.CodeCompacted:
+		l.Logger.Debug("a step of an owner's erasure is repeated", "owner", e.Owner, "error", err)
+		return
+	default:
+		blocked = err.Error()
+		p.next = time.Now().Add(max(blockedPause, idleFactor*time.Since(began)))
+	}
+	if blocked == e.Blocked || ctx.Err() != nil {
+		return
+	}
+	e.Blocked = blocked
+	if err := e.save(ctx, l.Node); err != nil {
+		l.Logger.Debug("the state of an owner's erasure was not saved", "owner", e.Owner, "error", err)
+	}
+}
+
+// deleteData takes a step in the phases "runs" and "data".
+func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs func(...core.Right) error) error {
+	v := l.Node.View()
+	found, err := Find(v, &e.Scope)
+	last := v.Mark.Last
+	v.Close()
+	if err != nil {
+		return err
+	}
+	if err := needs(found.Rights()...); err != nil {
+		return err
+	}
+	// One round is needed even if nothing is found: responses may outlast the events that lead to them.
+	if found.isEmpty() && p.rounds > 0 {
+		e.Phase, e.Position, e.Deleting, e.Blocked = PhaseDisks, last, nil, ""
+		return e.save(ctx, l.Node)
+	}
+	if err := e.checkOpenRuns(found); err != nil {
+		return err
+	}
+	if err := l.record(ctx, e, found); err != nil {
+		return err
+	}
+	d := deleter{l.Node, found}
+	if err := d.deleteSources(ctx); err != nil {
+		return err
+	}
+	if found.Counts.OpenRuns > 0 {
+		return d.endRuns(ctx, e.OpenRuns, p.canceled)
+	}
+	if err := d.deleteBlobs(ctx); err != nil {
+		return err
+	}
+	if err := d.deleteRuns(ctx, e); err != nil {
+		return err
+	}
+	for _, step := range []func(context.Context) error{d.deleteKeys, d.purgeStreams} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	p.rounds++
+	if p.rounds > maxRounds {
+		return event.Errorf(event.CodeCheckFailed, "owner %s keeps getting new data; stop the programs that write it", e.Owner)
+	}
+	return nil
+}
+
+// record saves the phase and the counts, before the counted data is deleted.
+func (l Leader) record(ctx context.Context, e *Erasure, found *Found) error {
+	phase, counts := PhaseData, e.Counts.atLeast(found.Counts)
+	if found.Counts.OpenRuns > 0 {
+		phase = PhaseRuns
+	}
+	if phase == e.Phase && counts == e.Counts {
+		return nil
+	}
+	e.Phase, e.Counts = phase, counts
+	return e.save(ctx, l.Node)
+}
+
+// eraseDisks takes a step in the phase "disks". Any erasure of the disks that began after e.Position will do.
+func (l Leader) eraseDisks(ctx context.Context, e *Erasure) error {
+	finished, err := l.Erased()
+	if err != nil {
+		return err
+	}
+	now := l.Node.Now()
+	if finished > e.Position {
+		v := l.Node.View()
+		unreached, err := UnreachedPlaces(v, now)
+		v.Close()
+		if err != nil {
+			return err
+		}
+		return e.finish(ctx, l.Node, now, unreached)
+	}
+	latest, stamp, err := l.latestOfDisks()
+	if err != nil || latest > e.Position || finished < latest && now-stamp < int64(shareFor) {
+		return err
+	}
+	_, err = l.Node.Erase(ctx)
+	return err
+}
+
+// latestOfDisks returns the latest erasure of the disks. Its stamp is 0 if retention has deleted its event.
+func (l Leader) latestOfDisks() (position event.Position, stamp int64, _ error) {
+	v := l.Node.View()
+	defer v.Close()
+	latest, err := v.Erasure()
+	if err != nil || latest.Position == 0 {
+		return 0, 0, err
+	}
+	if record, err := v.Journal().Get(latest.Position); err == nil {
+		stamp = record.Stamp
+	}
+	return latest.Position, stamp, nil
+}

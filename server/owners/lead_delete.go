@@ -1,0 +1,263 @@
+package owners
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/blobs"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/router/tunnels"
+	"github.com/edri-io/edri/workflows/engine"
+)
+
+const (
+	// proposedAtOnce limits the operations that wait for their commits.
+	proposedAtOnce = 32
+	// namesAtOnce limits the streams in one operation, and the ids in Erasure.Deleting.
+	namesAtOnce = 1000
+	// endReason stands in the history of a run that an erasure has ended.
+	endReason = "its owner is being erased"
+)
+
+// deleter deletes what a search has found. The bodies of its operations are the edri.v1 messages with the same names.
+type deleter struct {
+	node  Node
+	found *Found
+}
+
+// proposeEach commits an operation for each item, in any order. It ignores items that are gone already.
+func proposeEach[T any](ctx context.Context, n Node, op uint32, items []T, body func(T) []byte) error {
+	for some := range slices.Chunk(items, proposedAtOnce) {
+		var proposals sync.WaitGroup
+		errs := make([]error, len(some))
+		for i, item := range some {
+			proposals.Go(func() {
+				if err := n.Propose(ctx, op, body(item)); event.CodeOf(err) != event.CodeNotFound {
+					errs[i] = err
+				}
+			})
+		}
+		proposals.Wait()
+		if err := cmp.Or(errs...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func oneText(text string) []byte { return wire.AppendBytes(nil, 1, text) }
+
+func twoTexts(first, second string) []byte {
+	return wire.AppendBytes(wire.AppendBytes(nil, 1, first), 2, second)
+}
+
+func runTarget(r engine.Run) []byte {
+	return wire.AppendUint(wire.AppendBytes(nil, 1, r.ID), 2, r.Number)
+}
+
+// deleteSources deletes what would write more data later.
+func (d deleter) deleteSources(ctx context.Context) error {
+	err := proposeEach(ctx, d.node, ops.DeleteSchedule, d.found.schedules, oneText)
+	if err != nil {
+		return err
+	}
+	return proposeEach(ctx, d.node, ops.CancelLater, d.found.delayed, func(e eventID) []byte { return twoTexts(e.source, e.id) })
+}
+
+// endRuns cancels or terminates the open runs. It skips the runs in the given set, and adds the others to it.
+func (d deleter) endRuns(ctx context.Context, how string, asked map[uint64]bool) error {
+	op := uint32(ops.CancelRun)
+	if how == terminateRuns {
+		op, asked = ops.TerminateRun, map[uint64]bool{}
+	}
+	open := slices.DeleteFunc(slices.Clone(d.found.runs), func(r engine.Run) bool { return r.Run.Ended || asked[r.Number] })
+	if err := proposeEach(ctx, d.node, op, open, func(r engine.Run) []byte { return wire.AppendBytes(runTarget(r), 3, endReason) }); err != nil {
+		return err
+	}
+	for _, r := range open {
+		asked[r.Number] = true
+	}
+	return nil
+}
+
+// deleteBlobs comes before deleteRuns, because some blobs are found through their runs.
+func (d deleter) deleteBlobs(ctx context.Context) error {
+	for _, id := range d.found.runBlobs {
+		if err := (blobs.Store{Node: d.node}).Delete(ctx, id); err != nil {
+			return err
+		}
+	}
+	if !d.found.hasBlobs {
+		return nil
+	}
+	prefix := d.found.scope.Owner + "/"
+	// Blobs that are stored meanwhile are left to the next round.
+	for range d.found.Counts.Blobs/blobsAtOnce + 1 {
+		if err := d.node.Propose(ctx, ops.PurgeOwnerEvents, purgeOp{blobs: prefix}.encode()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteRuns deletes the runs and their data, the newest first. A run outside the prefix may be found only through its
+// parent, so the runs are deleted in that order, one after the other.
+func (d deleter) deleteRuns(ctx context.Context, e *Erasure) error {
+	if err := d.purgeRunData(ctx, e.Deleting); err != nil {
+		return err
+	}
+	newestFirst := slices.Clone(d.found.runs)
+	slices.Reverse(newestFirst)
+	for runs := range slices.Chunk(newestFirst, namesAtOnce) {
+		e.Deleting = nil
+		for _, r := range runs {
+			if !e.owns(r.ID) {
+				e.Deleting = append(e.Deleting, r.ID)
+			}
+		}
+		if err := e.save(ctx, d.node); err != nil {
+			return err
+		}
+		for _, r := range runs {
+			if err := proposeEach(ctx, d.node, ops.DeleteRun, []engine.Run{r}, runTarget); err != nil {
+				return err
+			}
+		}
+		if err := d.purgeRunData(ctx, e.Deleting); err != nil {
+			return err
+		}
+	}
+	var ids []string
+	for id := range d.found.histories {
+		if e.owns(id) {
+			ids = append(ids, id)
+		}
+	}
+	return d.purgeRunData(ctx, ids)
+}
+
+// purgeRunData purges the histories, output, requests and responses of the deleted runs with the given ids.
+func (d deleter) purgeRunData(ctx context.Context, ids []string) error {
+	var positions []event.Position
+	for _, id := range ids {
+		v := d.node.View()
+		some, err := deletedRunData(v, id)
+		v.Close()
+		if err != nil {
+			return err
+		}
+		positions = append(positions, some...)
+	}
+	return d.purge(ctx, positions, nil)
+}
+
+// deleteKeys keeps the events that report the deletions, because watchers would otherwise keep the values.
+func (d deleter) deleteKeys(ctx context.Context) error {
+	var stored []string
+	for name, isStored := range d.found.keys {
+		if isStored {
+			stored = append(stored, name)
+		}
+	}
+	err := proposeEach(ctx, d.node, ops.DeleteKey, stored, func(name string) []byte {
+		bucket, key, _ := strings.Cut(name, "/")
+		return wire.AppendBool(twoTexts(bucket, key), 4, true) // with its history
+	})
+	if err != nil {
+		return err
+	}
+	return d.purge(ctx, d.found.puts, nil)
+}
+
+// purgeStreams purges by position, because a cluster can hold only a limited number of purges of streams. Tunnels
+// notice only the purge of a stream, so their streams get one.
+func (d deleter) purgeStreams(ctx context.Context) error {
+	hasTunnel, err := d.streamsWithTunnels()
+	if err != nil {
+		return err
+	}
+	var positions []event.Position
+	var streams []core.StreamHead
+	for _, s := range d.found.streams {
+		if hasTunnel[s.Name] {
+			if err := d.node.PurgeStream(ctx, s.Name, s.Revision+1); err != nil {
+				return err
+			}
+			continue
+		}
+		some, err := d.purgeDependents(ctx, s)
+		if err != nil {
+			return err
+		}
+		positions, streams = append(positions, some...), append(streams, s)
+		if len(positions) >= core.MaxPurgeList || len(streams) == namesAtOnce {
+			if err := d.purge(ctx, positions, streams); err != nil {
+				return err
+			}
+			positions, streams = nil, nil
+		}
+	}
+	return d.purge(ctx, positions, streams)
+}
+
+func (d deleter) streamsWithTunnels() (map[string]bool, error) {
+	v := d.node.View()
+	defer v.Close()
+	streams := map[string]bool{}
+	for t, err := range tunnels.List(v, 0) {
+		if err != nil {
+			return nil, err
+		}
+		streams[t.Stream] = true
+	}
+	return streams, nil
+}
+
+// purgeDependents purges the responses and dead-letter reports of a stream's events, and returns the positions of the
+// events that remain.
+func (d deleter) purgeDependents(ctx context.Context, s core.StreamHead) (positions []event.Position, err error) {
+	v := d.node.View()
+	dependents, err := v.Dependents(s.Name, s.Position)
+	v.Close()
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range dependents {
+		if err := d.node.Propose(ctx, o.Op, o.Body); err != nil {
+			return nil, err
+		}
+	}
+	v = d.node.View()
+	defer v.Close()
+	err = read(v, log.Query{Stream: s.Name, To: s.Position}, func(p event.Position) bool {
+		positions = append(positions, p)
+		return true
+	})
+	return positions, err
+}
+
+// purge purges events in the given order, and then marks the streams as purged.
+func (d deleter) purge(ctx context.Context, positions []event.Position, streams []core.StreamHead) error {
+	for some := range slices.Chunk(positions, core.MaxPurgeList) {
+		v := d.node.View()
+		list, _, err := v.PurgeList(some)
+		v.Close()
+		if err != nil {
+			return err
+		}
+		if err := d.node.Propose(ctx, ops.PurgeOwnerEvents, purgeOp{list: list}.encode()); err != nil {
+			return err
+		}
+	}
+	if len(streams) == 0 {
+		return nil
+	}
+	return d.node.Propose(ctx, ops.PurgeOwnerEvents, purgeOp{streams: streams}.encode())
+}
