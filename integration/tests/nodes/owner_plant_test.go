@@ -45,7 +45,7 @@ func remark(text, place string) string {
 var (
 	approval = workflows.NewSignal[string]("approval")
 	quote    = workflows.NewRequest[string, string]("quote")
-	chat     = schema.Tunnel[string, string]{Type: "chat"}
+	chat     = schema.Tunnel[string, string]("chat")
 	summary  = workflows.NewStep("summarize", func(ctx context.Context, in string) (string, error) {
 		return remark(in, "step_result"), workflows.Output(ctx, remark(in, "output"))
 	})
@@ -95,10 +95,14 @@ func startWorkers(t *testing.T, ctx context.Context, api *client.Client) (stop f
 	harness.Must(t, err)
 	answers, err := managers.New("answers", managers.Config{})
 	harness.Must(t, err)
-	managers.HandleRequest(answers, schema.Request[string, string]{Type: "quote"}, func(_ context.Context, in string) (string, error) {
+	managers.HandleRequest(answers, schema.Request[string, string]("quote"), func(_ context.Context, in string) (string, error) {
 		return strings.Replace(in, "request", "response", 1), nil
 	})
-	managers.HandleTunnel(answers, chat, func(_ context.Context, first string, tunnel *managers.Tunnel[string, string]) error {
+	managers.HandleTunnel(answers, chat, func(_ context.Context, tunnel *managers.Tunnel[string, string]) error {
+		first, err := tunnel.Next()
+		if err != nil {
+			return err
+		}
 		return tunnel.Send(remark(first, "tunnel_reply"))
 	})
 	parks, err := managers.New("parks", managers.Config{})
@@ -176,7 +180,8 @@ func (c customer) plantEvents() {
 
 	tunnel, err := client.OpenTunnel(c.ctx, c.api, chat, c.mark("tunnel_opening"), client.TunnelOptions{Stream: c.name + "/chat", Kept: true})
 	harness.Must(c.T, err)
-	c.must(tunnel.Next())
+	_, err = tunnel.Next()
+	harness.Must(c.T, err)
 	harness.Must(c.T, tunnel.Close())
 }
 
