@@ -35,6 +35,9 @@ type Retention struct {
 	// Window is the deduplication window: the cluster detects duplicates among this many of the
 	// latest events.
 	Window uint64
+	// KeepRunHistory is true if the history, output and requests of a workflow run stay when the
+	// run is deleted.
+	KeepRunHistory bool
 }
 
 // RetentionChange has the new limits. A nil field leaves its limit unchanged.
@@ -42,10 +45,12 @@ type RetentionChange struct {
 	Age    *time.Duration
 	Bytes  *uint64
 	Events *uint64
+	// KeepRunHistory changes Retention.KeepRunHistory for the runs that are deleted from now on.
+	KeepRunHistory *bool
 }
 
 func (change RetentionChange) request() *edriv1.SetRetentionRequest {
-	request := &edriv1.SetRetentionRequest{Bytes: change.Bytes, Events: change.Events}
+	request := &edriv1.SetRetentionRequest{Bytes: change.Bytes, Events: change.Events, KeepRunHistory: change.KeepRunHistory}
 	if change.Age != nil {
 		request.Age = new(int64(*change.Age))
 	}
@@ -161,7 +166,7 @@ func (c *Client) purgeAll(ctx context.Context, streams []*edriv1.Stream) (int, e
 
 func newRetention(m *edriv1.RetentionResponse) Retention {
 	return Retention{
-		Age: time.Duration(m.Age), Bytes: m.Bytes, Events: m.Events,
+		Age: time.Duration(m.Age), Bytes: m.Bytes, Events: m.Events, KeepRunHistory: !m.PurgesRunHistory,
 		First: event.Position(m.FirstPosition), Last: event.Position(m.LastPosition), Window: m.Window,
 	}
 }

@@ -67,15 +67,13 @@ func TestRulesOfRetentionSpareWhatRunsNeed(t *testing.T) {
 	left := func(want ...string) func() bool {
 		return func() bool { return slices.Equal(streamsOf(t, ctx, c), want) }
 	}
-	eventually(t, "the changes before the run are gone", left("order/1", "run/h", "kv/default"))
+	eventually(t, "the changes are gone", left("order/1", "run/h"))
 	time.Sleep(2 * time.Second) // no more may go: there is no sign to wait for
-	if !left("order/1", "run/h", "kv/default")() {
+	if !left("order/1", "run/h")() {
 		t.Fatalf("while the run is known, %q are left", streamsOf(t, ctx, c))
 	}
 	holders, err := c.RetentionHolders(ctx, client.Linearizable)
-	want := []client.RetentionHolder{
-		{StreamPrefix: "kv/", Position: first + 2, Kind: "run", Name: "h"}, {StreamPrefix: "run/", Position: first + 2, Kind: "run", Name: "h"},
-	}
+	want := []client.RetentionHolder{{StreamPrefix: "run/", Position: first + 2, Kind: "run", Name: "h"}}
 	if err != nil || !slices.Equal(holders, want) {
 		t.Errorf("the holders are %+v, %v; want %+v", holders, err, want)
 	}

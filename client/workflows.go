@@ -137,7 +137,8 @@ func (c *Client) RetryStep(ctx context.Context, run RunID, seq uint64) error {
 	return err
 }
 
-// DeleteRun deletes a run that has ended. Its history stays as long as retention keeps it.
+// DeleteRun deletes a run that has ended. Its history, output and requests follow within seconds, unless
+// the cluster keeps them (Retention.KeepRunHistory).
 func (c *Client) DeleteRun(ctx context.Context, run RunID) error {
 	_, err := c.commitOne(ctx, keyOp(ops.DeleteRun, &edriv1.DeleteRun{Id: run.ID, Number: run.Number}))
 	return err

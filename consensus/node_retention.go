@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // minRetentionAge is the shortest allowed retention age. It keeps an age that was given in the wrong unit from deleting
@@ -18,6 +19,8 @@ type RetentionChange struct {
 	Age    *time.Duration
 	Bytes  *uint64
 	Events *uint64
+	// KeepRunHistory is core.SettingKeepRunHistory.
+	KeepRunHistory *bool
 }
 
 // Check validates the change. It returns the *event.Error with which SetRetention would refuse the change, or nil.
@@ -44,6 +47,13 @@ func (change RetentionChange) settings() (changed []retentionSetting, _ error) {
 	if change.Events != nil {
 		changed = append(changed, retentionSetting{core.SettingRetentionEvents, *change.Events})
 	}
+	if keep := change.KeepRunHistory; keep != nil {
+		s := retentionSetting{name: core.SettingKeepRunHistory}
+		if *keep {
+			s.value = 1
+		}
+		changed = append(changed, s)
+	}
 	for _, s := range changed {
 		if most := core.MostOf(s.name); s.value > most {
 			return nil, event.Errorf(event.CodeInvalid, "%s is %d, must be at most %d", s.name, s.value, most)
@@ -58,6 +68,10 @@ func (n *Node) SetRetention(ctx context.Context, change RetentionChange) error {
 	changed, err := change.settings()
 	if err != nil {
 		return err
+	}
+	if level := n.writes.env.Core.Load().FeatureLevel(); change.KeepRunHistory != nil && level < feature.RunsTakeData {
+		return event.Errorf(event.CodeInvalid, "the setting for the history of runs needs feature level %d, and the cluster has level %d: finish the upgrade first",
+			feature.RunsTakeData, level)
 	}
 	for _, s := range changed {
 		err := n.writes.execute(ctx, func(waiter uint64) []byte { return core.SettingCommit(s.name, s.value, waiter) })

@@ -65,6 +65,8 @@ func (c *applier) auditSetting(name string, value uint64) error {
 		return c.auditOwn(typeRetentionSet, data.Number("bytes", value))
 	case SettingRetentionEvents:
 		return c.auditOwn(typeRetentionSet, data.Number("events", value))
+	case SettingKeepRunHistory:
+		return c.auditOwn(typeRetentionSet, data.String("run_history", [...]string{"purge", "keep"}[value]))
 	case SettingArchiveKeep:
 		return c.auditOwn(typeArchiveSet, data.String("keep", seconds(value)))
 	case SettingPaused:

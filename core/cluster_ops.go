@@ -31,7 +31,7 @@ var internalOps = [...]struct {
 	ops.DropStreams - ops.Lead: {"drop_streams", func(c *applier, in codec.ClusterOp) error { return c.dropStreams(in.Text) }},
 	ops.Erase - ops.Lead:       {"erase", func(c *applier, in codec.ClusterOp) error { return c.erase(in.Text) }},
 	ops.SetRule - ops.Lead:     {"set_rule", (*applier).setRule},
-	ops.PassRules - ops.Lead:   {"pass_rules", func(c *applier, in codec.ClusterOp) error { return c.passRules(in.Text, in.Losses) }},
+	ops.PassRules - ops.Lead:   {"pass_rules", func(c *applier, in codec.ClusterOp) error { return c.passRules(in.Text, in.More, in.Losses) }},
 	ops.ArchiveRow - ops.Lead:  {"archive_row", func(c *applier, in codec.ClusterOp) error { return archived.SetRow(c.table(c.tables.Meta), in) }},
 	ops.OwnArchive - ops.Lead:  {"own_archive", (*applier).ownArchive},
 }

@@ -21,6 +21,9 @@ func (c *applier) raiseFeature(level uint64) error {
 		return TooOld(uint32(level), c.featureLevel)
 	}
 	c.noteLastBeforeIDs(uint32(level))
+	if err := c.keepEarlierPromises(uint32(level)); err != nil {
+		return err
+	}
 	c.meta.Feature = max(c.meta.Feature, uint32(level))
 	return nil
 }

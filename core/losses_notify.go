@@ -58,13 +58,18 @@ func (v *View) PlanRetain(first event.Position) (Plan, error) {
 }
 
 // PlanRules prepares the deletion of events by the given retention rules, like PassRulesCommit. It also finds the
-// readers that still need these events. It returns the same errors as View.Losses.
+// readers that still need these events. It lowers the Through of a rule that has too many events for one step. It
+// returns the same errors as View.Losses.
 func (v *View) PlanRules(due []Rule) (Plan, error) {
+	types, err := v.typesOfSteps(due)
+	if err != nil {
+		return Plan{}, err
+	}
 	deletions := make([]Deletion, len(due))
 	for i := range due {
 		deletions[i] = due[i].deletion(0)
 	}
-	return v.plan(ops.PassRules, passRulesBody(due), deletions...)
+	return v.plan(ops.PassRules, wire.AppendBytes(passRulesBody(due), 3, types), deletions...)
 }
 
 // AppendLosses finds the readers that still need events which the given deletion removes. It appends their list as

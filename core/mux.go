@@ -56,6 +56,9 @@ type StateMachine struct {
 	//
 	// If Needs is nil, a pin stops every retention rule (retention_holders.go).
 	Needs func(v *View, pin Pin, q log.Query) (event.Position, error)
+	// NeedsTogether is like Needs, but is asked once for each step of a rule, and answers for all the machine's pins.
+	// It also returns the name of the pin whose owner needs the event, or nil if the search has only reached its limit.
+	NeedsTogether func(v *View, q log.Query) (_ event.Position, pin []byte, _ error)
 	// Owner returns the object, such as a subscription, that uses the given pin to keep retention from deleting events.
 	Owner func(v *View, pin Pin) (Owner, error)
 	// The Losses callback is asked before events are deleted. It returns the machine's readers that still need these
@@ -75,6 +78,8 @@ type StateMachine struct {
 	Quotes    func(result []byte) bool
 	// Dependents returns operations that purge related events when a stream is purged up to a position.
 	Dependents func(v *View, stream string, through event.Position) ([]Leftover, error)
+	// DependentsOf returns the positions of related events that go with single events.
+	DependentsOf func(v *View, r Related) ([]event.Position, error)
 	// Rules returns the current validation rules for events, see event_rules.go. At most one machine may set it.
 	Rules func() EventRules
 	// Admit checks an operation on the leader, before the operation enters the Raft log. Admits reports which

@@ -124,6 +124,30 @@ func (t *Tx) PurgeListed(list []byte) error {
 	return t.TellLosses(SingleEvents(positions), losses)
 }
 
+// Related names single events whose dependents are sought, such as the reports about them as dead letters.
+type Related struct {
+	Events []event.Position
+	// Unanswered are the requests among them whose responses are sought too.
+	Unanswered []event.Position
+	// Thorough also finds responses that lack their request's correlation id. That may take long.
+	Thorough bool
+}
+
+// DependentsOf is like Dependents, for single events. It returns the positions of the events that go with them.
+func (v *View) DependentsOf(r Related) (all []event.Position, _ error) {
+	for _, machine := range v.mux.machines {
+		if machine.DependentsOf == nil {
+			continue
+		}
+		some, err := machine.DependentsOf(v, r)
+		if err != nil {
+			return nil, fmt.Errorf("look for events of %s that go with the purge: %w", machine.Name, err)
+		}
+		all = append(all, some...)
+	}
+	return all, nil
+}
+
 // loadPurgedEvents reads a row of the table "purges" into memory. It reports false for the row of a stream.
 func (c *applier) loadPurgedEvents(key, row []byte) bool {
 	var b log.Block

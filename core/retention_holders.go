@@ -108,7 +108,37 @@ func (v *View) ruleSteps(now int64, look func(*Rule) bool) (steps []ruleStep, er
 			steps = append(steps, ruleStep{Rule: r, stop: since})
 		}
 	}
-	return steps, v.stopAtPins(now, steps)
+	if err := v.stopAtPins(now, steps); err != nil {
+		return nil, err
+	}
+	for i := range steps {
+		if err := v.stopAtCommonNeeds(&steps[i]); err != nil {
+			return nil, err
+		}
+	}
+	return steps, nil
+}
+
+// stopAtCommonNeeds lowers the position at which a rule stops deleting, as StateMachine.NeedsTogether asks.
+func (v *View) stopAtCommonNeeds(s *ruleStep) error {
+	if v.mux == nil {
+		return nil
+	}
+	for _, machine := range v.mux.machines {
+		q := log.Query{StreamPrefix: s.StreamPrefix, TypePrefix: s.TypePrefix, From: max(s.Through+1, v.journal.First()), To: s.stop - 1}
+		if machine.NeedsTogether == nil || q.From > q.To {
+			continue
+		}
+		switch needed, name, err := machine.NeedsTogether(v, q); {
+		case err != nil:
+			return fmt.Errorf("find what %s keeps: %w", machine.Name, err)
+		case name != nil:
+			s.stop, s.pin = needed, pinKey(needed, machine.Name, name)
+		case needed != 0:
+			s.stop, s.pin = needed, nil
+		}
+	}
+	return nil
 }
 
 // stopAtPins lowers the position at which each retention rule stops deleting, to spare events that are still needed.

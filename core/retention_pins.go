@@ -42,6 +42,14 @@ func (t *Tx) Unpin(position event.Position, name []byte) {
 	t.tx.Delete(t.applier.tables.Pins, key)
 }
 
+// IsPinned reports whether the machine has a pin at a position whose name has a prefix.
+func (t *Tx) IsPinned(position event.Position, prefix []byte) (bool, error) {
+	lo := t.pinKey(position, prefix)
+	it := t.tx.Scan(t.applier.tables.Pins, lo, rows.PrefixEnd(string(lo)), false)
+	defer it.Close()
+	return it.Next(), it.Err()
+}
+
 func (t *Tx) pinKey(position event.Position, name []byte) []byte {
 	return pinKey(position, t.machine, name)
 }

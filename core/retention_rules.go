@@ -153,7 +153,7 @@ func passRulesBody(rules []Rule) []byte {
 // passRules trusts the leader's check that the events are old enough and no longer needed (retention_holders.go). Some
 // state machines cannot report which events they need. So passRules also stops at the positions that these machines
 // protect with Tx.Pin.
-func (c *applier) passRules(list, losses []byte) error {
+func (c *applier) passRules(list, types, losses []byte) error {
 	var steps []Deletion
 	r := wire.ReadRow(list)
 	for r.More() {
@@ -186,6 +186,9 @@ func (c *applier) passRules(list, losses []byte) error {
 		steps = append(steps, rule.deletion(is.Through+1))
 	}
 	for _, step := range steps {
+		if err := c.noteRuled(step, types); err != nil {
+			return err
+		}
 		if err := c.tellLosses(step, losses); err != nil {
 			return err
 		}

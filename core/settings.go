@@ -34,6 +34,8 @@ const (
 	// SettingArchiveKeep is how far back a restore from the archive can go, in nanoseconds.
 	SettingArchiveKeep = "archive_keep"
 
+	// SettingKeepRunHistory is 1 if the history, output and requests of a workflow run stay when the run is deleted.
+	SettingKeepRunHistory = "keep_run_history"
 	// settingErased and settingErasedLog store the journal position and the Raft index of the last erasure. Only
 	// applier.erase sets them.
 	settingErased    = "erased"
@@ -50,6 +52,7 @@ var settings = map[string]struct{ least, most uint64 }{
 	SettingRetentionAge:      {0, math.MaxInt64},
 	SettingRetentionBytes:    {0, math.MaxInt64},
 	SettingRetentionEvents:   {0, math.MaxInt64},
+	SettingKeepRunHistory:    {0, 1},
 	SettingPaused:            {0, 1},
 	SettingArchiveKeep:       {uint64(time.Second), uint64(100 * 365 * 24 * time.Hour)},
 	settingErased:            {0, math.MaxInt64},
@@ -72,6 +75,7 @@ func (c *applier) set(name string, value uint64) error {
 	bounds, known := settings[name]
 	switch {
 	case !known || strings.HasPrefix(name, settingErased) || name == SettingPaused && c.meta.Feature < feature.PausedRestore,
+		name == SettingKeepRunHistory && c.meta.Feature < feature.RunsTakeData,
 		name == SettingArchiveKeep && c.meta.Feature < feature.Archive:
 		return event.Errorf(event.CodeInvalid, "unknown setting %q", name)
 	case value < bounds.least || value > bounds.most:
@@ -123,6 +127,18 @@ func (v *View) Setting(name string) (value uint64, set bool, err error) {
 	}
 	value, err = decodeSetting(name, row)
 	return value, true, err
+}
+
+// KeepsRunHistory reports whether the data of a workflow run stays when the run is deleted.
+func (v *View) KeepsRunHistory() (bool, error) {
+	keeps, _, err := v.Setting(SettingKeepRunHistory)
+	return keeps != 0 || v.Feature < feature.RunsTakeData, err
+}
+
+// KeepsRunHistory is like View.KeepsRunHistory.
+func (t *Tx) KeepsRunHistory() (bool, error) {
+	keeps, err := t.applier.loadSetting(SettingKeepRunHistory, 0)
+	return keeps != 0 || t.Feature() < feature.RunsTakeData, err
 }
 
 const (

@@ -58,6 +58,9 @@ func (v *View) Deleted(q Query, ignore func(streams string) bool) event.Position
 	return last
 }
 
+// PurgedThrough returns the position up to which a purge has deleted a stream's events, or 0.
+func (v *View) PurgedThrough(stream string) event.Position { return v.snapshot.purges.Through(stream) }
+
 // Deletions are the purges and rules of a view. They stay valid after its Close.
 type Deletions struct{ purges *Purges }
 

@@ -197,6 +197,7 @@ func (s *Server) addMachines(c *consensus.Config) error {
 		func(ctx context.Context, n *consensus.Node) error { return s.machines.Schedules.Lead(ctx, n) },
 		s.leadRuns,
 		s.leadBulkRepairs,
+		func(ctx context.Context, n *consensus.Node) error { return s.machines.Workflows.LeadRetention(ctx, n) },
 		s.leadLinks,
 		s.leadTunnels,
 		s.leadOwners,

@@ -5900,9 +5900,12 @@ type SetRetentionRequest struct {
 	// so many bytes; 0: no bound.
 	Bytes *uint64 `protobuf:"varint,2,opt,name=bytes,proto3,oneof" json:"bytes,omitempty"`
 	// So many events stay; 0: all.
-	Events        *uint64 `protobuf:"varint,3,opt,name=events,proto3,oneof" json:"events,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Events *uint64 `protobuf:"varint,3,opt,name=events,proto3,oneof" json:"events,omitempty"`
+	// Whether the history, output and requests of a workflow run stay when the run is
+	// deleted from now on. It needs feature level 8.
+	KeepRunHistory *bool `protobuf:"varint,4,opt,name=keep_run_history,json=keepRunHistory,proto3,oneof" json:"keep_run_history,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SetRetentionRequest) Reset() {
@@ -5954,6 +5957,13 @@ func (x *SetRetentionRequest) GetEvents() uint64 {
 		return *x.Events
 	}
 	return 0
+}
+
+func (x *SetRetentionRequest) GetKeepRunHistory() bool {
+	if x != nil && x.KeepRunHistory != nil {
+		return *x.KeepRunHistory
+	}
+	return false
 }
 
 // SetRetentionRuleRequest names a rule by its prefixes, of which one at least is given.
@@ -6107,9 +6117,11 @@ type RetentionResponse struct {
 	Rules []*RetentionRule `protobuf:"bytes,7,rep,name=rules,proto3" json:"rules,omitempty"`
 	// Only if the request asks for them: at most one for the whole history, and one for
 	// each rule.
-	Holders       []*RetentionHolder `protobuf:"bytes,8,rep,name=holders,proto3" json:"holders,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Holders []*RetentionHolder `protobuf:"bytes,8,rep,name=holders,proto3" json:"holders,omitempty"`
+	// A deleted workflow run takes its history, output and requests along.
+	PurgesRunHistory bool `protobuf:"varint,9,opt,name=purges_run_history,json=purgesRunHistory,proto3" json:"purges_run_history,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RetentionResponse) Reset() {
@@ -6196,6 +6208,13 @@ func (x *RetentionResponse) GetHolders() []*RetentionHolder {
 		return x.Holders
 	}
 	return nil
+}
+
+func (x *RetentionResponse) GetPurgesRunHistory() bool {
+	if x != nil {
+		return x.PurgesRunHistory
+	}
+	return false
 }
 
 // RetentionHolder keeps events that are old enough to go.
@@ -10087,14 +10106,16 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x16DeleteProducerResponse\"g\n" +
 	"\x13GetRetentionRequest\x126\n" +
 	"\vconsistency\x18\x01 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12\x18\n" +
-	"\aholders\x18\x02 \x01(\bR\aholders\"\x81\x01\n" +
+	"\aholders\x18\x02 \x01(\bR\aholders\"\xc5\x01\n" +
 	"\x13SetRetentionRequest\x12\x15\n" +
 	"\x03age\x18\x01 \x01(\x03H\x00R\x03age\x88\x01\x01\x12\x19\n" +
 	"\x05bytes\x18\x02 \x01(\x04H\x01R\x05bytes\x88\x01\x01\x12\x1b\n" +
-	"\x06events\x18\x03 \x01(\x04H\x02R\x06events\x88\x01\x01B\x06\n" +
+	"\x06events\x18\x03 \x01(\x04H\x02R\x06events\x88\x01\x01\x12-\n" +
+	"\x10keep_run_history\x18\x04 \x01(\bH\x03R\x0ekeepRunHistory\x88\x01\x01B\x06\n" +
 	"\x04_ageB\b\n" +
 	"\x06_bytesB\t\n" +
-	"\a_events\"q\n" +
+	"\a_eventsB\x13\n" +
+	"\x11_keep_run_history\"q\n" +
 	"\x17SetRetentionRuleRequest\x12#\n" +
 	"\rstream_prefix\x18\x01 \x01(\tR\fstreamPrefix\x12\x1f\n" +
 	"\vtype_prefix\x18\x02 \x01(\tR\n" +
@@ -10105,7 +10126,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\vtype_prefix\x18\x02 \x01(\tR\n" +
 	"typePrefix\x12\x10\n" +
 	"\x03age\x18\x03 \x01(\x03R\x03age\x12\x18\n" +
-	"\athrough\x18\x04 \x01(\x04R\athrough\"\x99\x02\n" +
+	"\athrough\x18\x04 \x01(\x04R\athrough\"\xc7\x02\n" +
 	"\x11RetentionResponse\x12\x10\n" +
 	"\x03age\x18\x01 \x01(\x03R\x03age\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x16\n" +
@@ -10114,7 +10135,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\rlast_position\x18\x05 \x01(\x04R\flastPosition\x12\x16\n" +
 	"\x06window\x18\x06 \x01(\x04R\x06window\x12,\n" +
 	"\x05rules\x18\a \x03(\v2\x16.edri.v1.RetentionRuleR\x05rules\x122\n" +
-	"\aholders\x18\b \x03(\v2\x18.edri.v1.RetentionHolderR\aholders\"\x9b\x01\n" +
+	"\aholders\x18\b \x03(\v2\x18.edri.v1.RetentionHolderR\aholders\x12,\n" +
+	"\x12purges_run_history\x18\t \x01(\bR\x10purgesRunHistory\"\x9b\x01\n" +
 	"\x0fRetentionHolder\x12#\n" +
 	"\rstream_prefix\x18\x01 \x01(\tR\fstreamPrefix\x12\x1f\n" +
 	"\vtype_prefix\x18\x02 \x01(\tR\n" +

@@ -22,7 +22,7 @@ var incidents = []struct {
 	{"failing-runs", regexp.MustCompile(`^((\S+ more )?workflow|queue |([\d,]+ )?schedule|an abandoned step)`)},
 	{"stopped-link", regexp.MustCompile(`^link `)},
 	{"refused-webhooks", regexp.MustCompile(`^the gateway's route `)},
-	{"full-disk", regexp.MustCompile(`^(\S+ has \d+ MiB free|the free space of|blobs use )`)},
+	{"full-disk", regexp.MustCompile(`^(\S+ has \d+ MiB free|retention has waited|the free space of|blobs use )`)},
 	{"damage", regexp.MustCompile(`^the states differ|; it was moved to `)},
 	{"unhealthy-node", regexp.MustCompile(`^the (clock|certificate|erasure) of|its log has been stuck|; retrying every |: it does not run|^\S+ tokens? will expire soon`)},
 }

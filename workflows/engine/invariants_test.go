@@ -51,7 +51,7 @@ func invariants(t machinetest.T, v *core.View) {
 	c.runEvents()
 	c.tableOfTimers()
 	for key := range c.rows {
-		if !c.want[key] && key[0] != rows.KindDefinition && key[0] != rows.KindNewRuns && key[0] != rows.KindBulk && key[0] != rows.KindForgotten && key[0] != rows.KindAnswers {
+		if !c.want[key] && key[0] != rows.KindDefinition && key[0] != rows.KindNewRuns && key[0] != rows.KindBulk && key[0] != rows.KindForgotten && key[0] != rows.KindAnswers && key[0] != rows.KindDeleted {
 			t.Errorf("a row is left over: %c %x", key[0], key[1:])
 		}
 	}

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/consensus/internal/shared"
@@ -66,6 +67,7 @@ func (l *Leader) ApplyRetentionRules() {
 		return look
 	})
 	var plan core.Plan
+	wanted := slices.Clone(due)
 	if err == nil {
 		plan, err = view.PlanRules(due)
 	}
@@ -76,11 +78,11 @@ func (l *Leader) ApplyRetentionRules() {
 		l.Fail(err)
 		return
 	}
-	for _, rule := range due {
+	for i, rule := range due {
 		through := rule.Through
 		rule.Through = 0
-		if through-before[rule] >= core.MaxNeedsLooked {
-			delete(looks, rule) // the search for events that readers need may have hit its limit; resume next tick
+		if through-before[rule] >= core.MaxNeedsLooked || through < wanted[i].Through {
+			delete(looks, rule) // the step or the search for events that readers need may have hit its limit; resume next tick
 		}
 	}
 	l.looks = looks

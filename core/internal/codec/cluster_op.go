@@ -22,6 +22,7 @@ import "github.com/edri-io/edri/internal/format/wire"
 //	112 set_rule         1 prefix of streams, 2 age, 3 prefix of types, see core/retention_rules.go
 //	113 pass_rules       1 packed: prefix of streams and of types with their lengths,
 //	                     age, position of the last event that goes, …
+//	                     3 the types of these events, see core/deleted_types.go
 //	114 archive_row      1 key, 2 row; an empty row deletes, see package archived
 //	115 own_archive      1 the epochs that the cluster takes over, 16 bytes each
 //

@@ -14,7 +14,7 @@ import (
 
 // StateMachine returns the machine with its table of operations.
 func (m *Machine) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: rows.Table, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: deliveries.TellLoss, RecordsLosses: core.Subscriptions, Leftovers: purge.Leftovers, Dependents: m.reports.Dependents, Unreached: purge.Unreached, Restored: deliveries.PausePushes, Ops: []core.Row{
+	return core.StateMachine{Name: rows.Table, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: deliveries.TellLoss, RecordsLosses: core.Subscriptions, Leftovers: purge.Leftovers, Dependents: m.reports.Dependents, DependentsOf: m.reports.DependentsOf, Unreached: purge.Unreached, Restored: deliveries.PausePushes, Ops: []core.Row{
 		core.Op(ops.CreateSubscription, "create_subscription", routerop.DecodeCreate, routerop.CheckCreate, m.deliveries.Create).
 			SinceFor(func(o routerop.Create) uint32 { return subconfig.LevelOf(o.Config) }).
 			NeedsIn(func(v *core.View, o routerop.Create) ([]core.Right, error) {

@@ -51,6 +51,30 @@ func (r *Reports) Dependents(v *core.View, stream string, through event.Position
 	return list, nil
 }
 
+// DependentsOf implements core.StateMachine.DependentsOf.
+func (r *Reports) DependentsOf(v *core.View, of core.Related) (_ []event.Position, err error) {
+	s := newAnswerSearch(v)
+	for _, p := range slices.Sorted(slices.Values(of.Unanswered)) {
+		if err := s.each(log.Query{From: p, To: p}, s.addEvent); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.searchResponses(of.Thorough); err != nil {
+		return nil, err
+	}
+	if s.reports, err = r.update(s); err != nil {
+		return nil, err
+	}
+	for _, p := range slices.Concat(of.Events, s.found) {
+		if err := s.addReports(p); err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(s.found)
+	slices.Reverse(s.found) // a report is found by the earlier event that it is about
+	return slices.Compact(s.found), nil
+}
+
 // answerSearch finds the responses and dead-letter reports that belong to the events that are being purged.
 type answerSearch struct {
 	view    *core.View
@@ -78,10 +102,18 @@ func (s *answerSearch) search(q log.Query) error {
 	if err := s.each(q, s.addEvent); err != nil {
 		return err
 	}
+	return s.searchResponses(true)
+}
+
+// searchResponses finds the responses to the requests found so far.
+func (s *answerSearch) searchResponses(thorough bool) error {
 	for correlation := range s.byCorrelation {
 		if err := s.each(log.Query{Correlation: correlation, From: s.first}, s.addResponse); err != nil {
 			return err
 		}
+	}
+	if !thorough {
+		return nil
 	}
 	// Also search by event type, because a handler may have given its response another correlation id.
 	for _, typ := range slices.Compact(slices.Sorted(maps.Values(s.unfound))) {

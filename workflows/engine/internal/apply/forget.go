@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/retention"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
@@ -105,8 +106,7 @@ func (fg forgetter) expire(r *rows.Run) error {
 	return fg.forgetByRetention(r)
 }
 
-// forget deletes the rows of an ended run. The history stays in the journal, but this run no longer protects it from
-// retention.
+// forget deletes the rows of an ended run. The leader purges its history later (../retention/deleted.go).
 func (fg forgetter) forget(r *rows.Run) error {
 	if err := fg.timers.CancelOwn(r); err != nil {
 		return err
@@ -166,6 +166,9 @@ func (fg forgetter) forget(r *rows.Run) error {
 	fg.tx.Delete(rows.NumberKey(rows.KindOutcome, r.Number))
 	fg.tx.Delete(rows.NumberKey(rows.KindRun, r.Number))
 	fg.tx.Unpin(r.Pin, rows.NumberKey(rows.KindRun, r.Number))
+	if err := retention.LeaveData(fg.tx, r); err != nil {
+		return err
+	}
 	fg.tx.Note(note.Forgotten{Number: r.Number, Type: string(r.Type), Was: r.Counted})
 	r.Dirty = false
 	return nil

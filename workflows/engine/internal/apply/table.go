@@ -3,6 +3,7 @@ package apply
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -19,7 +20,8 @@ func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{
 		Name: rows.Table, Ops: m.table(),
 		Reacts: waits.Reacts, Appended: m.appended, CheckPurge: retention.CheckPurge,
-		Needs: retention.PinNeeds, Owner: retention.PinOwner, Leftovers: retention.Leftovers, Losses: retention.Losses, Unreached: queues.Unreached,
+		Needs: retention.PinNeeds, NeedsTogether: retention.WaitsNeed, Owner: retention.PinOwner,
+		Leftovers: retention.Leftovers, Losses: retention.Losses, Unreached: queues.Unreached,
 	}
 }
 
@@ -98,6 +100,7 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.ServeVersion, "serve_version", runop.DecodeVersion, nil, execute(m, inTx(serveVersion))),
 		core.Op(ops.MoveRuns, "move_runs", runop.DecodeMove, nil, execute(m, (*execution).moveRuns)),
 		core.Op(ops.AdvanceBulkRepair, "advance_bulk_repair", bulk.DecodeAdvance, nil, execute(m, inTx(bulk.ApplyAdvance))),
+		core.Op(ops.PurgeRunData, "purge_run_data", retention.DecodePurge, nil, retention.ApplyPurge).Since(feature.RunsTakeData).Spares(),
 		core.Op(ops.SetRunRules, "set_run_rules", runop.DecodeSetRules, nil, execute(m, (*execution).setRules)),
 	}
 }

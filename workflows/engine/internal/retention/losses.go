@@ -18,19 +18,35 @@ func Losses(s *core.Search) ([]core.Loss, error) {
 	if s.By == core.ByPurge {
 		return lostWaits(s)
 	}
+	from, pin, err := firstNeeded(s)
+	if pin == nil || err != nil {
+		return nil, err
+	}
+	return appendLoss(nil, s, rows.LastNumber(pin), log.Query{From: from}, func(*log.Record) (bool, error) { return true, nil })
+}
+
+// firstNeeded returns the position at which runs stop a deletion, and the name of the pin of the run that does.
+func firstNeeded(s *core.Search) (from event.Position, pin []byte, err error) {
+	q := s.Query()
 	for p, err := range s.View.Pins(rows.Table, core.Pin{Position: s.From}, s.To+1) {
-		if err != nil {
-			return nil, err
+		if err == nil {
+			from, err = PinNeeds(s.View, p, q)
 		}
-		from, err := PinNeeds(s.View, p, s.Query())
 		if err != nil {
-			return nil, err
+			return 0, nil, err
 		}
 		if from != 0 {
-			return appendLoss(nil, s, rows.LastNumber(p.Name), log.Query{From: from}, func(*log.Record) (bool, error) { return true, nil })
+			pin, q.To = p.Name, from-1
+			break
 		}
 	}
-	return nil, nil
+	if s.By != core.ByRule {
+		return from, pin, nil
+	}
+	if awaited, its, err := WaitsNeed(s.View, q); its != nil || err != nil {
+		return awaited, its, err
+	}
+	return from, pin, nil
 }
 
 func lostWaits(s *core.Search) (list []core.Loss, _ error) {

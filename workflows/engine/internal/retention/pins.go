@@ -6,37 +6,105 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows/engine/internal/queues"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 // PinNeeds tells retention where to stop, so that a run keeps the events that it needs. The pin is the position of the
 // first such event. PinNeeds implements core.StateMachine.Needs.
 //
-// A running run needs all events since its start, because its code may wait for any of them (../waits/lookback.go). An
-// ended run needs only its history.
+// A run needs its history. An open run also needs its output, and the events that it may wait for (WaitsNeed). If it
+// began before feature.NarrowRunHolds, it needs all events since its start. The cluster's limits stop at every pin.
 //
 // A retention rule that affects the history stops at the pin. So a rule that is already past the pin is harmless.
 func PinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
-	// This pin protects events from before the run's start, which the run may still read. The run needs the remaining
-	// events even if a retention rule has deleted the first events.
-	if p.Name[0] == rows.KindBacklog {
-		return max(p.Position, q.From), nil
-	}
-	if p.Position < q.From {
+	backlog, passed := p.Name[0] == rows.KindBacklog, p.Position < q.From
+	output := v.Feature >= feature.NarrowRunHolds && overlap(q.StreamPrefix, runoutput.StreamPrefix) &&
+		(strings.HasPrefix(runoutput.TypePart, q.TypePrefix) || strings.HasPrefix(runoutput.TypeDone, q.TypePrefix))
+	if passed && !backlog && !output {
 		return 0, nil
 	}
 	r, err := rows.ViewRun(v, rows.LastNumber(p.Name))
 	if err != nil {
 		return 0, err
 	}
+	before, err := v.LastBeforeNarrowHolds()
+	if err != nil {
+		return 0, err
+	}
+	all := v.Feature < feature.NarrowRunHolds || r.Pin <= before || q.StreamPrefix == "" && q.TypePrefix == ""
 	history := strings.HasPrefix(run.HistoryStream(string(r.ID)), q.StreamPrefix) && overlap(q.TypePrefix, run.HistoryPrefix)
-	if r.Status == rows.StatusRunning || history {
+	switch {
+	case backlog && all:
+		// This pin protects events from before the run's start, which the run may still read. The run needs the
+		// remaining events even if a retention rule has deleted the first events.
+		return max(p.Position, q.From), nil
+	case backlog:
+		return 0, nil
+	case !passed && (history || all && r.Status == rows.StatusRunning):
 		return p.Position, nil
+	case output && r.Status == rows.StatusRunning:
+		return firstOutput(v, r, q)
 	}
 	return 0, nil
+}
+
+// firstOutput returns the first event of a query in the stream of a run's output, since the run's start.
+func firstOutput(v *core.View, r *rows.Run, q log.Query) (event.Position, error) {
+	head, err := v.Stream(run.OutputStream(string(r.ID)))
+	if event.CodeOf(err) == event.CodeNotFound {
+		return 0, nil
+	}
+	q, overlap := q.Within(log.Query{Stream: head.Name, From: r.Pin, To: head.Position})
+	if q.From = max(q.From, v.Journal().Begin(q)); err != nil || !overlap || q.From > q.To {
+		return 0, err
+	}
+	records := v.Journal().Read(q)
+	defer records.Close()
+	if records.Next() {
+		return records.Record().Position, nil
+	}
+	return 0, records.Err()
+}
+
+// WaitsNeed implements core.StateMachine.NeedsTogether. It finds the first event of a type that an open run waits for,
+// or has waited for.
+func WaitsNeed(v *core.View, q log.Query) (_ event.Position, pin []byte, _ error) {
+	if v.Feature < feature.NarrowRunHolds {
+		return 0, nil, nil
+	}
+	p, number, err := waits.FirstAwaited(v, q)
+	if number != 0 {
+		pin = rows.NumberKey(rows.KindRun, number)
+	}
+	return p, pin, err
+}
+
+// OldestHolder returns the first open run that already kept the cluster's limits from deleting an event at a time, or
+// nil. For the limits on size and number, it is enough that the event was stored by then.
+func OldestHolder(v *core.View, at int64) (*rows.Run, error) {
+	wanted, err := v.Wanted(at)
+	if wanted <= v.Mark.First || err != nil {
+		return nil, err
+	}
+	young, err := v.Journal().Since(at)
+	if err != nil {
+		return nil, err
+	}
+	for p, err := range v.Pins(rows.Table, core.Pin{}, min(wanted, young)) {
+		if err != nil {
+			return nil, err
+		}
+		if r, err := rows.ViewRun(v, rows.LastNumber(p.Name)); err != nil || r.Status == rows.StatusRunning {
+			return r, err
+		}
+	}
+	return nil, nil
 }
 
 // overlap reports whether a name can begin with both prefixes.

@@ -60,6 +60,7 @@ const (
 	KindCompensated = 'E'
 	KindForgotten   = 'Y'
 	KindAnswers     = 'Z'
+	KindDeleted     = 'V'
 )
 
 // usualKey is a capacity that few keys outgrow.

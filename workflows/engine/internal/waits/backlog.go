@@ -3,7 +3,6 @@ package waits
 import (
 	"cmp"
 	"encoding/binary"
-	"hash/fnv"
 	"slices"
 	"time"
 
@@ -14,11 +13,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Retention keeps all events since a run's start. That is not enough for a run that reads events one by one and then
-// hands over to a successor (continue-as-new). The successor needs unread events from before its own start.
+// Retention keeps the events that a run may wait for, from its start on (holds.go). That is not enough for a run that
+// reads events one by one and then hands over to a successor (continue-as-new). The successor needs unread events from
+// before its own start.
 //
 // Only the workflow's code knows which events, and it may read from several positions. So a Backlog stores how far the
-// run has read each event type. Retention keeps all events from the lowest of these positions on.
+// run has read each event type. The cluster's limits keep all events from the lowest of these positions on.
 
 const (
 	// BacklogKept is how long unread events of a type stay protected from retention after a run and its successors have
@@ -107,13 +107,11 @@ func noteRead(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, at event.Posi
 	if !ok {
 		return rows.ErrCorrupt
 	}
-	hash := fnv.New64a()
-	hash.Write([]byte(typ))
 	b, err := readBacklog(tx, r)
 	if err == nil && at == 0 {
 		at, err = searchedTo(tx, r, seq, waiter)
 	}
-	if err == nil && b.read(hash.Sum64(), at) {
+	if err == nil && b.read(hashOfType([]byte(typ)), at) {
 		putBacklog(tx, r, b)
 	}
 	return err

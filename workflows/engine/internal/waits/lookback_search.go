@@ -123,7 +123,7 @@ func (o *Finding) Find(v *core.View, query log.Query, selects func(*log.Record) 
 
 // find is Find with a budget. It returns the cost of the events that it has read.
 func (o *Finding) find(v *core.View, query log.Query, selects func(*log.Record) (bool, error), budget int) (spent int, err error) {
-	if err = v.Journal().CheckFrom(query, query.From); err == nil {
+	if err = o.checkDeleted(v, query); err == nil {
 		spent, err = o.findFirst(v, query, selects, budget)
 	}
 	if event.CodeOf(err) == event.CodeCompacted {
@@ -131,6 +131,38 @@ func (o *Finding) find(v *core.View, query log.Query, selects func(*log.Record) 
 		return spent, nil
 	}
 	return spent, err
+}
+
+// checkDeleted returns event.CodeCompacted if a search would miss events that may have left the disks.
+func (o *Finding) checkDeleted(v *core.View, query log.Query) error {
+	typ := query.Types[0]
+	deleted, err := v.DeletedOfType(typ, query)
+	if err != nil {
+		return err
+	}
+	if deleted.Purged >= query.From {
+		// Like any purge, that of deleted runs' data counts only from the start of the run's chain on.
+		owed, err := chainStart(v, o.Number)
+		if err != nil {
+			return err
+		}
+		if deleted.Purged > owed {
+			return deletedUpTo(typ, deleted.Purged, "the deletion of runs")
+		}
+	}
+	if deleted.Ruled >= query.From {
+		return deletedUpTo(typ, deleted.Ruled, "a rule of retention")
+	}
+	if query.From <= max(deleted.Unknown, deleted.Stream) {
+		return v.Journal().CheckFrom(query, query.From)
+	}
+	return v.Journal().WithPurged().CheckFrom(query, query.From) // rules have deleted only other types
+}
+
+func deletedUpTo(typ string, last event.Position, by string) error {
+	e := event.Errorf(event.CodeCompacted, "%s has removed events of the type %s up to position %d", by, typ, last)
+	e.First = last + 1
+	return e
 }
 
 // findFirst stores the first matching event in o.

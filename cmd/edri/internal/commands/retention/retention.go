@@ -77,22 +77,28 @@ func writeRetention(a *app.App, r client.Retention, rules []client.RetentionRule
 	if r.Last > 0 {
 		events = r.Last - r.First + 1
 	}
+	runHistory := "purge"
+	if r.KeepRunHistory {
+		runHistory = "keep"
+	}
 	if a.Output != output.Text {
 		return a.WriteJSON(struct {
 			Age           string         `json:"age"`
 			Bytes         uint64         `json:"bytes,string"`
 			Events        uint64         `json:"events,string"`
+			RunHistory    string         `json:"run_history"`
 			FirstPosition event.Position `json:"first_position,string"`
 			LastPosition  event.Position `json:"last_position,string"`
 			Rules         []shownRule    `json:"rules,omitempty"`
 			Holders       []shownHolder  `json:"holders,omitempty"`
 			Usage         *explain.Usage `json:"usage,omitempty"`
-		}{event.FormatDays(r.Age), r.Bytes, r.Events, r.First, r.Last, shownRules(rules), shownHolders(holders), u})
+		}{event.FormatDays(r.Age), r.Bytes, r.Events, runHistory, r.First, r.Last, shownRules(rules), shownHolders(holders), u})
 	}
 	table := output.NewTable(a.Stdout)
 	fmt.Fprintf(table, "age\t%s\n", orAny(r.Age > 0, event.FormatDays(r.Age)))
 	fmt.Fprintf(table, "bytes\t%s\n", orAny(r.Bytes > 0, event.FormatSize(int64(r.Bytes))))
 	fmt.Fprintf(table, "events\t%s\n", orAny(r.Events > 0, strconv.FormatUint(r.Events, 10)))
+	fmt.Fprintf(table, "run history\t%s\n", runHistory)
 	fmt.Fprintf(table, "first position\t%d\n", r.First)
 	fmt.Fprintf(table, "last position\t%d\n", r.Last)
 	fmt.Fprintf(table, "positions\t%d\n", events)

@@ -15,7 +15,7 @@ import (
 
 // retentionFlags are bounds as they were typed; empty: not given.
 type retentionFlags struct {
-	age, bytes, events string
+	age, bytes, events, runHistory string
 }
 
 func setCommand(a *app.App) *cobra.Command {
@@ -38,12 +38,18 @@ for only the matching events. The cluster-wide limits also apply to these events
 exceed that of a broader rule or of the cluster. A cluster can have up to 100 rules. An event can remain for a minute after it has reached a
 rule's age limit. A rule does not delete events that deliveries or stored runs still need.
 
+--run-history says what happens to the history, output and requests of a workflow run when
+the run is deleted: "purge" deletes them too, and "keep" leaves them to the limits and rules.
+It applies to the runs that are deleted from then on. A new cluster purges, and a cluster
+that was upgraded from 0.7 or earlier keeps.
+
 The command lists the consumers that have not yet handled the events to be deleted. Such a
 consumer either delays the deletion or misses these events. Use --dry-run to see this list
 without changing anything.`,
 		Example: `  edri retention set --age 30d --bytes 100GiB
   edri retention set --events 1000000
   edri retention set --age off
+  edri retention set --run-history purge
   edri retention set --stream-prefix run/ --age 30d`,
 		Args: cobra.NoArgs,
 	}
@@ -59,8 +65,8 @@ without changing anything.`,
 			}
 			return a.Deleting(ctx, dryRun, look, func() error { return setRetention(ctx, a, change) })
 		}
-		if flags.age == "" || flags.bytes != "" || flags.events != "" {
-			return cli.Usagef("a rule for some streams or types needs --age, and cannot have --bytes or --events")
+		if flags.age == "" || flags.bytes != "" || flags.events != "" || flags.runHistory != "" {
+			return cli.Usagef("a rule for some streams or types needs --age, and cannot have --bytes, --events or --run-history")
 		}
 		var err error
 		if rule.Age, err = parseAge(flags.age); err != nil {
@@ -76,12 +82,13 @@ without changing anything.`,
 	cmd.Flags().StringVar(&flags.age, "age", "", "maximum age of events, such as 30d or 36h, or off")
 	cmd.Flags().StringVar(&flags.bytes, "bytes", "", "maximum size of the history, such as 100GiB, or off")
 	cmd.Flags().StringVar(&flags.events, "events", "", "maximum number of events, or off")
+	cmd.Flags().StringVar(&flags.runHistory, "run-history", "", "what happens to the events of a deleted run: purge or keep")
 	return cmd
 }
 
 func (f retentionFlags) parse() (change client.RetentionChange, err error) {
 	if f == (retentionFlags{}) {
-		return change, cli.Usagef("one of --age, --bytes and --events is required")
+		return change, cli.Usagef("one of --age, --bytes, --events and --run-history is required")
 	}
 	if f.age != "" {
 		age, err := parseAge(f.age)
@@ -103,6 +110,13 @@ func (f retentionFlags) parse() (change client.RetentionChange, err error) {
 			return change, err
 		}
 		change.Events = &events
+	}
+	switch f.runHistory {
+	case "":
+	case "purge", "keep":
+		change.KeepRunHistory = new(f.runHistory == "keep")
+	default:
+		return change, cli.Usagef("--run-history %q: must be purge or keep", f.runHistory)
 	}
 	return change, nil
 }

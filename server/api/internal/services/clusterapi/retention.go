@@ -75,7 +75,7 @@ func setRetention(ctx context.Context, s *backend.Service, request *edriv1.SetRe
 }
 
 func retentionChange(request *edriv1.SetRetentionRequest) (consensus.RetentionChange, error) {
-	change := consensus.RetentionChange{Bytes: request.Bytes, Events: request.Events}
+	change := consensus.RetentionChange{Bytes: request.Bytes, Events: request.Events, KeepRunHistory: request.KeepRunHistory}
 	if request.Age != nil {
 		if *request.Age < 0 {
 			return change, event.Errorf(event.CodeInvalid, "age %d: is negative", *request.Age)
@@ -83,7 +83,7 @@ func retentionChange(request *edriv1.SetRetentionRequest) (consensus.RetentionCh
 		change.Age = new(time.Duration(*request.Age))
 	}
 	if change == (consensus.RetentionChange{}) {
-		return change, event.Errorf(event.CodeInvalid, "nothing to set: give age, bytes or events")
+		return change, event.Errorf(event.CodeInvalid, "nothing to set: give age, bytes, events or keep_run_history")
 	}
 	return change, change.Check()
 }
@@ -119,8 +119,12 @@ func describeRetention(s *backend.Service) (*edriv1.RetentionResponse, error) {
 	if err != nil {
 		return nil, err
 	}
+	keeps, err := v.KeepsRunHistory()
+	if err != nil {
+		return nil, err
+	}
 	response := &edriv1.RetentionResponse{
-		Age: int64(r.Age), Bytes: r.Bytes, Events: r.Events,
+		Age: int64(r.Age), Bytes: r.Bytes, Events: r.Events, PurgesRunHistory: !keeps,
 		FirstPosition: uint64(v.Mark.First), LastPosition: uint64(v.Mark.Last), Window: window,
 	}
 	for _, r := range rules {

@@ -1,0 +1,237 @@
+package retention
+
+import (
+	"bytes"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/runoutput"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+)
+
+// DeletedRunData returns the positions of all that can still be read of the deleted runs with an id, up to the start of
+// the first run that has the id now. An event comes before the events by which it was found.
+func DeletedRunData(v *core.View, id string) ([]event.Position, error) {
+	f := family{id: id, first: 1, through: v.Mark.Last, history: []run.Range{{From: 1, To: math.MaxInt64}}}
+	for r, err := range runsOf(v, []byte(id)) {
+		if err != nil {
+			return nil, err
+		}
+		f.through = min(f.through, r.Pin-1)
+	}
+	s := newDataSearch(v, f, math.MaxInt)
+	s.related.Thorough = true
+	return s.all()
+}
+
+// dataSearch finds the events of a deleted family.
+type dataSearch struct {
+	family
+	view *core.View
+	// journal includes the events that a rule or an earlier purge hides, because they may lead to others.
+	journal *log.View
+	// maxOutput is how many output events the search takes. If it leaves any, then partial is true.
+	maxOutput int
+	partial   bool
+
+	own, output, requests, responses []event.Position // own is the history
+	related                          core.Related
+	types                            core.LastOfTypes
+	open                             map[uint64]event.Position // the requests without a response, by sequence number
+	next                             event.Position            // of the first history event after the family's, or 0
+}
+
+func newDataSearch(v *core.View, f family, maxOutput int) *dataSearch {
+	return &dataSearch{
+		family: f, view: v, journal: v.Journal().WithPurged(), maxOutput: maxOutput,
+		types: core.LastOfTypes{}, open: map[uint64]event.Position{},
+	}
+}
+
+// all returns the family's readable events. Each comes before the events by which it was found, so that a purge can
+// stop anywhere.
+func (s *dataSearch) all() ([]event.Position, error) {
+	if err := s.searchHistory(); err != nil {
+		return nil, err
+	}
+	if err := s.searchOutput(); err != nil {
+		return nil, err
+	}
+	s.related.Unanswered = append(s.related.Unanswered, slices.Sorted(maps.Values(s.open))...)
+	dependents, err := s.view.DependentsOf(s.related)
+	if err != nil {
+		return nil, err
+	}
+	var first []event.Position
+	for _, p := range dependents {
+		if err := s.takeAt(&first, p, nil); err != nil {
+			return nil, err
+		}
+	}
+	if s.partial {
+		return slices.Concat(first, s.output), nil
+	}
+	return slices.Concat(first, s.output, s.responses, s.requests, s.own), nil
+}
+
+// take notes an event, and adds it to a list unless it is deleted already.
+func (s *dataSearch) take(list *[]event.Position, rec *log.Record) {
+	s.related.Events = append(s.related.Events, rec.Position)
+	if s.view.Journal().CheckShown(rec) == nil {
+		*list = append(*list, rec.Position)
+		s.types.Add(rec)
+	}
+}
+
+// takeAt is take for the event at a position, if it is there and is accepted. A nil function accepts all.
+func (s *dataSearch) takeAt(list *[]event.Position, p event.Position, accepts func(*log.Record) bool) error {
+	rec, err := s.journal.Get(p)
+	if code := event.CodeOf(err); code == event.CodeCompacted || code == event.CodeNotFound {
+		return nil
+	}
+	if err == nil && (accepts == nil || accepts(&rec)) {
+		s.take(list, &rec)
+	}
+	return err
+}
+
+// each calls f with the records of a stream's query, from the family's first event on, until f returns false.
+func (s *dataSearch) each(q log.Query, f func(*log.Record) (more bool, _ error)) error {
+	switch head, err := s.view.Stream(q.Stream); event.CodeOf(err) {
+	case "":
+		q.To = min(q.To, head.Position) // which spares the search of all later files
+	case event.CodeNotFound:
+		return nil
+	default:
+		return err
+	}
+	if q.From = max(s.first, s.journal.First()); q.From > q.To {
+		return nil
+	}
+	r := s.journal.Read(q)
+	defer r.Close()
+	for r.Next() {
+		rec := r.Record()
+		if more, err := f(&rec); !more || err != nil {
+			return err
+		}
+	}
+	return r.Err()
+}
+
+func (s *dataSearch) has(revision event.Revision) bool {
+	return slices.ContainsFunc(s.history, func(h run.Range) bool { return h.From <= revision && revision <= h.To })
+}
+
+func (s *dataSearch) searchHistory() error {
+	last := event.Revision(0)
+	for _, h := range s.history {
+		last = max(last, h.To)
+	}
+	return s.each(log.Query{Stream: run.HistoryStream(s.id), To: s.through}, func(rec *log.Record) (bool, error) {
+		if rec.Revision > last {
+			s.next = rec.Position
+			return false, nil
+		}
+		if !s.has(rec.Revision) {
+			return true, nil
+		}
+		s.take(&s.own, rec)
+		h, err := event.ScanHeader(rec.Event)
+		if err != nil {
+			return false, err
+		}
+		switch string(h.Type) {
+		case run.HistoryPrefix + run.KindRequestSent:
+			err = s.addRequest(rec, &h)
+		case run.HistoryPrefix + run.KindResponse:
+			err = s.addResponse(&h)
+		}
+		return true, err
+	})
+}
+
+// addResponse takes the response that a history event names, if the journal confirms that it answers the run's request.
+// A worker wrote that event. Any other response is left to the router's search.
+func (s *dataSearch) addResponse(h *event.Header) error {
+	seq, p := jsonread.NumberOf(h.Data, "seq"), event.Position(jsonread.NumberOf(h.Data, "position"))
+	request, ok := s.open[seq]
+	if !ok || p <= request {
+		return nil
+	}
+	return s.takeAt(&s.responses, p, func(rec *log.Record) bool {
+		r, err := event.ScanHeader(rec.Event)
+		if err != nil || string(r.Kind) != event.KindResponse || rec.Cause != request {
+			return false
+		}
+		delete(s.open, seq)
+		return true
+	})
+}
+
+// addRequest takes the request that a history event records. Apply appends it directly after that event, unless a retry
+// has kept an earlier request.
+func (s *dataSearch) addRequest(sent *log.Record, h *event.Header) error {
+	seq := jsonread.NumberOf(h.Data, "seq")
+	return s.takeAt(&s.requests, sent.Position+1, func(rec *log.Record) bool {
+		r, err := event.ScanHeader(rec.Event)
+		if err != nil || rec.Stamp != sent.Stamp || string(r.Kind) != event.KindRequest ||
+			string(r.Type) != jsonread.TextIn(h.Data, "name") || !bytes.HasPrefix(r.Source, []byte(run.SourceOf(""))) {
+			return false
+		}
+		if earlier, ok := s.open[seq]; ok {
+			s.related.Unanswered = append(s.related.Unanswered, earlier)
+		}
+		s.open[seq] = rec.Position
+		return true
+	})
+}
+
+// searchOutput takes the output of the family's steps. Users may append other events to the same stream.
+//
+// The search ends where the id's next run begins, so that a long chain of runs does not read its whole output for each
+// run. A step may write after that. The search of the next run takes such late output.
+func (s *dataSearch) searchOutput() error {
+	q := log.Query{Stream: run.OutputStream(s.id), Types: []string{runoutput.TypePart, runoutput.TypeDone}, To: s.through}
+	if s.next != 0 {
+		q.To = s.next
+	}
+	return s.each(q, func(rec *log.Record) (bool, error) {
+		if s.view.Journal().CheckShown(rec) != nil {
+			return true, nil
+		}
+		e, err := event.DecodeEvent(rec.Event)
+		if err != nil {
+			return false, err
+		}
+		d, ok := runoutput.Parse(&e)
+		if !ok {
+			return true, nil
+		}
+		if gone, err := s.isGone(d.Origin.History[0][0]); !gone || err != nil {
+			return true, err
+		}
+		if s.partial = len(s.output) == s.maxOutput; !s.partial {
+			s.take(&s.output, rec)
+		}
+		return !s.partial, nil
+	})
+}
+
+// isGone reports whether the history that begins at a revision is the family's, or is deleted.
+func (s *dataSearch) isGone(start event.Revision) (bool, error) {
+	if s.has(start) {
+		return true, nil
+	}
+	p, err := s.view.Journal().Find(run.HistoryStream(s.id), start, s.view.Mark.Last)
+	if p == 0 || err != nil {
+		return true, err
+	}
+	rec, err := s.view.Journal().Get(p)
+	return rec.Revision != start, err
+}
