@@ -37,6 +37,9 @@ func TestTheInputAndTheRequestOfARunGoAfterItsRetention(t *testing.T) {
 	until(t, ctx, func() bool {
 		return countEvents(t, ctx, c, requests)+countEvents(t, ctx, c, client.Query{Stream: "run/w-1"}) == 0
 	})
+	if _, err := c.PurgeStreams(ctx, "run/"); err != nil {
+		t.Errorf("a purge of what is gone: %v", err)
+	}
 }
 
 func TestARetentionRuleDoesNotWaitForAnUnrelatedRun(t *testing.T) {

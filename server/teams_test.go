@@ -106,6 +106,7 @@ func TestRunsWithOneIDShowEachTeamOnlyItsOwnEvents(t *testing.T) {
 		}
 	}
 
+	must[client.Retention](t)(g.admin.SetRetention(g.ctx, client.RetentionChange{KeepRunHistory: new(true)}))
 	// A deleted run's events do not pass to the next run with its id, even if they were written late.
 	g.fine(g.as("red-worker").AppendOutput(g.ctx, output.Stream, part(runs[0].Number)), g.admin.DeleteRun(g.ctx, runs[0]))
 	g.wantSecrets("blue", output, "blue")

@@ -75,6 +75,8 @@ func TestOutputNeedsReadOnItsWorkflowAndItsOwnPurge(t *testing.T) {
 		h.must(err)
 		return stream.Revision + 1
 	}
+	_, err := h.client.SetRetention(ctx, client.RetentionChange{KeepRunHistory: new(true)})
+	h.must(err)
 	h.must(h.client.DeleteRun(ctx, run))
 	expect(h.client.PreviewPurge(ctx, "run/c", end("run/c")))
 	h.must(h.client.PurgeStream(ctx, "run/c", end("run/c")))

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/runoutput"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows/engine/internal/retention"
 )
@@ -257,4 +258,27 @@ func TestANewClusterThatHasOnlyAuditEventsPurgesTheDataOfRuns(t *testing.T) {
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	p.endAndDelete("o-1")
 	equal(t, "commits", p.sweep(), 1)
+}
+
+func TestPositionsPurgedAtAnEarlierLevelStayPurgedBesideNewOnes(t *testing.T) {
+	t.Parallel()
+	p, _ := setup(t)
+	purge := func(position uint64) {
+		p.Enqueue(ops.PurgeAnswers, wire.AppendUint(nil, 1, position), func(*event.Error) {})
+	}
+	p.Apply(core.FeatureCommit(feature.Floor, 0))
+	for i := range 6 {
+		p.Must(appendEvent("s", cloudEvent(fmt.Sprint(i), "t", "", "")))
+	}
+	purge(1)
+	purge(4)
+	p.Apply(core.FeatureCommit(core.FeatureLevel, 0))
+	p.Reopen()
+	purge(2)
+	purge(5)
+	p.Reopen()
+	equal(t, "events", p.left("s"), "3 6")
+	p.Apply(core.RetainCommit(3, 0))
+	p.Reopen()
+	equal(t, "events after retention", p.left("s"), "3 6")
 }

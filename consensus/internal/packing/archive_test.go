@@ -28,3 +28,12 @@ func TestPackingForTheArchiveWaitsOnlyWhileItIsAheadOfNewEvents(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRateOfRewritesRisesWithTheirBacklog(t *testing.T) {
+	t.Parallel()
+	for backlog, want := range map[int]int64{0: busyPackRate, 1: busyPackRate, 4: 8 * busyPackRate, 1000: maxPackRate} {
+		if got := rateFor(true, backlog); got != want {
+			t.Errorf("the rate with %d segments to rewrite is %d, want %d", backlog, got, want)
+		}
+	}
+}

@@ -265,6 +265,13 @@ func linkBacklog(ctx context.Context, s *backend.Service, f *wire.Frame[edriv1.L
 	return lossMessage(backlog), apierror.TryAgainIfCompacted(err)
 }
 
+// hasEvents reports whether a stream has an event that can be read.
+func (p *preview) hasEvents(head core.StreamHead) (bool, error) {
+	r := p.v.Journal().Read(log.Query{Stream: head.Name, To: head.Position, Reverse: true})
+	defer r.Close()
+	return r.Next(), r.Err()
+}
+
 // addUnreachedOutput counts the output streams of the runs whose histories a purge deletes. Without a purge, it
 // looks at the histories that are already purged. No purge takes such a stream along: its name is not reserved,
 // so it may hold an application's own events.
@@ -290,10 +297,14 @@ func (p *preview) addUnreachedOutput(purge *core.Deletion) error {
 			if purge == nil {
 				purged, err = p.v.WasPurged(event.RunStreamPrefix + strings.TrimPrefix(head.Name, runoutput.StreamPrefix))
 			}
+			remains := false
+			if purged && err == nil {
+				remains, err = p.hasEvents(head)
+			}
 			if err != nil {
 				return err
 			}
-			if !purged || head.Position < p.v.Journal().Begin(log.Query{Stream: head.Name}) {
+			if !remains {
 				continue
 			}
 			left.Count++
