@@ -99,11 +99,7 @@ func startWorkers(t *testing.T, ctx context.Context, api *client.Client) (stop f
 		return strings.Replace(in, "request", "response", 1), nil
 	})
 	managers.HandleTunnel(answers, chat, func(_ context.Context, tunnel *managers.Tunnel[string, string]) error {
-		first, err := tunnel.Next()
-		if err != nil {
-			return err
-		}
-		return tunnel.Send(remark(first, "tunnel_reply"))
+		return tunnel.Send(remark(tunnel.First(), "tunnel_reply"))
 	})
 	parks, err := managers.New("parks", managers.Config{})
 	harness.Must(t, err)

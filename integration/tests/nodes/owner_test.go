@@ -25,7 +25,7 @@ func TestAnErasedOwnerIsInNoFileOfAnyNode(t *testing.T) {
 	t.Parallel()
 	archive := t.TempDir()
 	c := harness.Start(t, 3, "--segment-bytes", "64KiB", "--archive", archive, "--archive-lag", "100ms")
-	ctx := harness.Within(t, time.Minute)
+	ctx := harness.Within(t, 40*time.Second)
 	api := harness.Connect(t, c.URLs()...)
 	erased := customer{t, ctx, api, "customer/c-3", "Qx7ZpW3kVj9R"}
 	neighbor := customer{t, ctx, api, "customer/c-30", "mB4tLy8HcN2d"}
