@@ -54,7 +54,7 @@ type Found struct {
 	runBlobs  []string        // the ids of the blobs that runs outside the prefix have stored
 
 	streams   []core.StreamHead // also those without events
-	histories map[string]bool   // ids of runs
+	histories map[string]bool   // by the ids of runs; false if the history is hidden already, but may lead to requests
 	puts      []event.Position  // of the keys
 }
 
@@ -71,7 +71,12 @@ func Find(v *core.View, s *Scope) (*Found, error) {
 			return nil, err
 		}
 	}
-	f.Counts.Keys, f.Counts.Histories = uint64(len(f.keys)), uint64(len(f.histories))
+	f.Counts.Keys = uint64(len(f.keys))
+	for _, readable := range f.histories {
+		if readable {
+			f.Counts.Histories++
+		}
+	}
 	return f, nil
 }
 
@@ -295,13 +300,16 @@ func (f *Found) findHistories(v *core.View) error {
 			return err
 		}
 		for _, s := range streams {
+			id := strings.TrimPrefix(s.Name, prefix)
+			readable := f.histories[id]
 			err := read(v, log.Query{Stream: s.Name, Types: types}, func(event.Position) bool {
-				f.histories[strings.TrimPrefix(s.Name, prefix)] = true
+				readable = true
 				return false
 			})
 			if err != nil {
 				return err
 			}
+			f.histories[id] = readable
 		}
 	}
 	return nil

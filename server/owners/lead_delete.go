@@ -148,7 +148,7 @@ func (d deleter) purgeRunData(ctx context.Context, ids []string) error {
 	var positions []event.Position
 	for _, id := range ids {
 		v := d.node.View()
-		some, err := deletedRunData(v, id)
+		some, err := engine.DeletedRunData(v, id)
 		v.Close()
 		if err != nil {
 			return err
@@ -173,7 +173,13 @@ func (d deleter) deleteKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return d.purge(ctx, d.found.puts, nil)
+	v := d.node.View()
+	reports, err := v.DependentsOf(core.Related{Events: d.found.puts})
+	v.Close()
+	if err != nil {
+		return err
+	}
+	return d.purge(ctx, slices.Concat(reports, d.found.puts), nil)
 }
 
 // purgeStreams purges by position, because a cluster can hold only a limited number of purges of streams. Tunnels

@@ -20,7 +20,7 @@ import (
 
 // places are where a customer's data can be. The customer's marker stands in each, followed by the place's name.
 var places = strings.Fields(`
-	event purged_event key old_value deleted_key long_key dropped_bucket
+	event purged_event key old_value deleted_key long_key dropped_bucket key_reason
 	input memo signal output step_result result error child_input deleted_run open_run cleanup
 	run_request run_response request response dead_letter dead_reason delayed schedule tunnel_opening tunnel_reply
 	blob child_blob`)
@@ -91,6 +91,10 @@ func startWorkers(t *testing.T, ctx context.Context, api *client.Client) (stop f
 	t.Helper()
 	_, err := api.CreateBucket(ctx, bucket, client.BucketConfig{History: 5})
 	harness.Must(t, err)
+	keys := event.Subscription{Name: "keys", Stream: event.KeyStreamPrefix + bucket, Filter: event.Filter{Exact: map[string]string{"type": "edri.kv.put"}}}
+	_, err = api.SetRetention(ctx, client.RetentionChange{KeepRunHistory: new(true)})
+	harness.Must(t, err)
+	harness.Must(t, api.Subscribe(ctx, keys, managers.Start{Now: true}))
 	runner, err := workflows.NewRunner(workflows.Config{}, failing, ordering, waiting)
 	harness.Must(t, err)
 	answers, err := managers.New("answers", managers.Config{})
@@ -112,6 +116,14 @@ func startWorkers(t *testing.T, ctx context.Context, api *client.Client) (stop f
 	workers.Go(func() { _ = runner.Run(working, api) })
 	workers.Go(func() { _ = answers.Run(working, api) })
 	workers.Go(func() { _ = parks.Run(working, api) })
+	workers.Go(func() {
+		_ = api.Consume(working, "keys", managers.Consumer{Handle: func(_ context.Context, d managers.Delivery) managers.Settlement {
+			if !strings.HasSuffix(string(d.Data), "-key.") {
+				return managers.Settlement{Verb: managers.Ack}
+			}
+			return managers.Settlement{Verb: managers.Park, Reason: remark(string(d.Data), "key_reason")}
+		}})
+	})
 	stop = func() {
 		cancel()
 		workers.Wait()
@@ -170,8 +182,8 @@ func (c customer) plantEvents() {
 	reminder := c.event("reminded", "delayed")
 	reminder.ID = c.name
 	c.must(c.api.AppendLater(c.ctx, c.name+"/reminders", reminder, time.Now().Add(time.Hour)))
-	daily := client.ScheduleSpec{Cron: "0 0 1 1 *", Action: client.ScheduleAction{Event: c.event("billed", "schedule")}}
-	c.must(c.api.CreateSchedule(c.ctx, c.name+"/yearly", daily))
+	yearly := client.ScheduleSpec{Cron: "0 0 1 1 *", Action: client.ScheduleAction{Stream: c.name + "/bills", Event: c.event("billed", "schedule")}}
+	c.must(c.api.CreateSchedule(c.ctx, c.name+"/yearly", yearly))
 	c.must(c.api.Trigger(c.ctx, c.name+"/yearly"))
 
 	tunnel, err := client.OpenTunnel(c.ctx, c.api, chat, c.mark("tunnel_opening"), client.TunnelOptions{Stream: c.name + "/chat", Kept: true})
@@ -182,12 +194,14 @@ func (c customer) plantEvents() {
 }
 
 func (c customer) plantKeys() {
-	put := func(bucket, key, place string) {
+	put := func(bucket, key, place string) event.Position {
 		c.Helper()
-		c.must(c.api.Bucket(bucket).Put(c.ctx, key, []byte(c.mark(place)+"."), client.PutOptions{}))
+		position, err := c.api.Bucket(bucket).Put(c.ctx, key, []byte(c.mark(place)+"."), client.PutOptions{})
+		harness.Must(c.T, err)
+		return position
 	}
 	put(bucket, c.name, "old_value")
-	put(bucket, c.name, "key")
+	c.must(c.api.WaitHandled(c.ctx, "keys", put(bucket, c.name, "key")))
 	put(bucket, c.name+"/"+strings.Repeat("k", 500), "long_key")
 	put(bucket, c.name+"/cart", "deleted_key")
 	c.must(c.api.Bucket(bucket).Delete(c.ctx, c.name+"/cart", client.DeleteOptions{}))
@@ -208,7 +222,7 @@ func (c customer) plantRuns() {
 	harness.Must(c.T, approval.Send(c.ctx, c.api, order.ID, c.mark("signal")))
 	c.must(ordering.Attach(c.api, order.ID).Result(c.ctx))
 
-	// With this setting, a deleted run leaves its history behind.
+	// The cluster keeps the history of this run when it is deleted.
 	deleted := start("failing", "/deleted", "deleted_run")
 	c.must(c.api.WaitRun(c.ctx, deleted))
 	harness.Must(c.T, c.api.DeleteRun(c.ctx, deleted))

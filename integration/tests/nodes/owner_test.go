@@ -25,7 +25,7 @@ func TestAnErasedOwnerIsInNoFileOfAnyNode(t *testing.T) {
 	t.Parallel()
 	archive := t.TempDir()
 	c := harness.Start(t, 3, "--segment-bytes", "64KiB", "--archive", archive, "--archive-lag", "100ms")
-	ctx := harness.Within(t, 40*time.Second)
+	ctx := harness.Within(t, time.Minute)
 	api := harness.Connect(t, c.URLs()...)
 	erased := customer{t, ctx, api, "customer/c-3", "Qx7ZpW3kVj9R"}
 	neighbor := customer{t, ctx, api, "customer/c-30", "mB4tLy8HcN2d"}
@@ -57,8 +57,10 @@ func TestAnErasedOwnerIsInNoFileOfAnyNode(t *testing.T) {
 		if found := searchFiles(t, erased.marker, n.DataDir, n.LogPath); len(found) > 0 {
 			t.Errorf("%s still has the marker: %v", n.Name, found)
 		}
-		if found := searchFiles(t, neighbor.marker, n.DataDir); len(placesIn(found)) != len(places) {
-			t.Errorf("%s has the neighbor's marker only in %v", n.Name, placesIn(found))
+		// Any erasure removes all events that were purged before.
+		kept := placesIn(searchFiles(t, neighbor.marker, n.DataDir))
+		if lost := missingFrom(kept, places); !slices.Equal(lost, []string{"purged_event"}) {
+			t.Errorf("%s has lost the neighbor's marker of %v", n.Name, lost)
 		}
 	}
 	for _, n := range c.Nodes() {
@@ -78,10 +80,14 @@ func TestAnErasedOwnerIsInNoFileOfAnyNode(t *testing.T) {
 		t.Errorf("the owner still has %+v, %v", after.Counts, err)
 	}
 	if after := neighbor.everything(); !slices.Equal(after, before) {
-		t.Errorf("the neighbor had\n%s\nand has\n%s", strings.Join(before, "\n"), strings.Join(after, "\n"))
+		t.Errorf("the neighbor has lost %q, and gained %q", missingFrom(after, before), missingFrom(before, after))
 	}
 	neighbor.finishOpenRun()
 	stopWorkers()
+}
+
+func missingFrom(others, lines []string) []string {
+	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return slices.Contains(others, line) })
 }
 
 // killLeaderIn kills the leader once the erasure is in one of the phases, and starts it again when it has a successor.
@@ -114,13 +120,13 @@ func awaitCompressedMarkers(c customer, n *cluster.Node) {
 		harness.Must(c.T, n.Pause())
 		found := searchFiles(c.T, c.marker, n.DataDir)
 		harness.Must(c.T, n.Resume())
-		// A delayed event and a schedule are only in the state.
+		// A delayed event is only in the state.
 		maps.DeleteFunc(found, func(file string, _ []string) bool {
 			return !strings.HasSuffix(file, compressedRows) && !strings.HasSuffix(file, "state.db")
 		})
 		inRows := maps.Clone(found)
 		maps.DeleteFunc(inRows, func(file string, _ []string) bool { return !strings.HasSuffix(file, compressedRows) })
-		if len(placesIn(found)) == len(places) && len(placesIn(inRows)) >= len(places)-2 {
+		if len(placesIn(found)) == len(places) && len(placesIn(inRows)) >= len(places)-1 {
 			return
 		}
 		select {
@@ -157,7 +163,7 @@ func (c customer) everything() (lines []string) {
 		add(string(d.Event.Data), err)
 	}
 	for d, err := range c.api.DeadLetters(c.ctx, "parks", client.Linearizable) {
-		add(d, err)
+		add(fmt.Sprint(d.Position, d.Attempts), err)
 	}
 	for b, err := range c.api.Blobs(c.ctx, "") {
 		harness.Must(c.T, err)
