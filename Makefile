@@ -24,7 +24,7 @@ STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1 mypy=2.3.0
 OUTSIDE     := postgresql=18.6 python=3.14 psycopg=3.3.3 duckdb-cli=1.5.1 jq=1.8.2 kubernetes-helm=4.2 minio-server=2025.01.20.14.49.07
 RECIPES     := python=3.13 nodejs=26.10.0 openai-agents=0.10.5 openai=2.29.0 django=6.0.3 fastapi-core=0.136.3 uvicorn=0.54.0 \
-               httpx=0.28.1 psycopg=3.2.3 boto3=1.43.107
+               httpx=0.28.1 psycopg=3.2.3
 
 # The program that makes the site. By default micromamba installs it.
 export MDBOOK ?= $(BIN)/.mdbook/bin/mdbook

@@ -42,13 +42,14 @@
 //	answer                 answer*.go, form_refused.go
 //	page                   page*.go, live.go
 //	data under with        read*.go
+//	download               blob.go, tunnel_download.go
 //	open connection        connection.go, socket*.go, tunnel*.go
 //
 // A webhook's route has neither guard nor fields. It checks a signature, and stores the body unchanged (webhook*.go).
 //
 // # Names that clients choose
 //
-// A client can only fill in the placeholders of the key, stream and run names in site.yaml. Its values
+// A client can only fill in the placeholders of the key, stream, run and blob names in site.yaml. Its values
 // cannot contain a slash, ".." or a control character, so they cannot reach other names. GET and HEAD
 // only read, because any site can make a browser send them. A WebSocket or a tunnel begins with a GET, so
 // its origin is checked like the origin of a POST.

@@ -65,6 +65,8 @@ func (x *exchange) follow(rt *sitedef.Route) error {
 		return x.sendEvents(rt)
 	case rt.Output != nil:
 		return x.sendOutput(rt)
+	case rt.Blob != nil:
+		return x.sendBlob(rt)
 	case rt.Page == nil:
 		return x.sendData(rt)
 	case rt.IsEndless(x.r):

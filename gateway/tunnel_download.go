@@ -20,7 +20,7 @@ import (
 // download answers with a tunnel's output as the body. The tunnel has no input, and ends with the connection.
 func (x *exchange) download(call tunnelCall) error {
 	call.options.Key, call.options.After, call.resumes = "", 0, false
-	out := newPatientWriter(x.w)
+	newPatientWriter(x.w) // the handler may take long to attach
 	t, detach, err := call.open(x.r.Context(), x.servedSite)
 	if err != nil {
 		return err
@@ -33,8 +33,14 @@ func (x *exchange) download(call tunnelCall) error {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
+	return x.sendDownload(file, func(write func([]byte) error) error { return copyOutput(t, file.Size, write) })
+}
+
+// sendDownload answers with the bytes that content writes. It returns content's error only before the first write.
+func (x *exchange) sendDownload(file schema.File, content func(write func([]byte) error) error) error {
+	out := newPatientWriter(x.w)
 	began := false
-	err = copyOutput(t, file.Size, func(data []byte) error {
+	err := content(func(data []byte) error {
 		if !began {
 			began = true
 			setDownloadHeader(x.w.Header(), file)

@@ -80,7 +80,7 @@ func TestATooLargeResultPausesItsRunAfterAWaitToo(t *testing.T) {
 	inWorldOfRules5(t, func(w *world) {
 		w.start("shop", "r", nil)
 		for range 2 {
-			if reason, details := w.blockedBy("r"); reason != "too_large" || !strings.Contains(details, "result of step buy") || !strings.Contains(details, "docs/recipes/large-results.md") {
+			if reason, details := w.blockedBy("r"); reason != "too_large" || !strings.Contains(details, "result of step buy") || !strings.Contains(details, "docs/guides/blobs.md") {
 				w.Fatalf("%s: %s", reason, details)
 			}
 			w.succeeds(w.Resume("r"))

@@ -59,7 +59,7 @@ func TestReadersNeedNoCheckoutAndSeeNoScaffolding(t *testing.T) {
 					continue
 				}
 				for _, line := range b.Lines {
-					if needsCheckout.MatchString(line) && path.Dir(name) != "docs/go" && name != "docs/recipes/large-results-go.md" {
+					if needsCheckout.MatchString(line) && path.Dir(name) != "docs/go" {
 						t.Errorf("%s:%d: %q needs Go or a checkout", name, b.Line, line)
 					}
 					if scaffolding.MatchString(line) {

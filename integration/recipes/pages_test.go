@@ -45,10 +45,6 @@ var checks = map[string]func(*testing.T, *Recipe){
 	"entity":         sellsEachSeatOnce,
 	"sliding-window": coversEachItem,
 	"subscription":   chargesEachMonthOnce,
-
-	"large-results":            deliversTheReport,
-	"large-results-typescript": deliversTheReport,
-	"large-results-go":         deliversTheReport,
 }
 
 // needsSoak skips a test that starts the servers of web frameworks, which takes much processor time.
@@ -72,7 +68,7 @@ func TestRecipesSurviveAKilledWorker(t *testing.T) {
 }
 
 // sourceBlock matches a block of code. Its first line is a comment with the name of a file.
-var sourceBlock = regexp.MustCompile("(?ms)^(```(?:python|ts|js|go|sql)\n(?:\\S+ )?([^\n]*)\n).*?^```$")
+var sourceBlock = regexp.MustCompile("(?ms)^(```(?:python|ts|js|sql)\n(?:\\S+ )?([^\n]*)\n).*?^```$")
 
 func TestPagesShowThePrograms(t *testing.T) {
 	pages, err := os.ReadDir(repository + "/docs/recipes")

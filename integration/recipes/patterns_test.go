@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/integration/outside"
 )
 
 // items joins JSON arrays.
@@ -110,23 +109,6 @@ func coversEachItem(t *testing.T, r *Recipe) {
 			t.Fatalf("got item %d, want %d", id, want)
 		}
 	}
-}
-
-func deliversTheReport(t *testing.T, r *Recipe) {
-	s3 := outside.S3(t)
-	r.Export(append(s3.Env(), "BUCKET="+s3.Bucket)...)
-	r.Service.Hold(func(_, _ string) bool { return true })
-	r.TypeUntil("workflow wait")
-	r.Await("the report is being sent", func() bool { return r.Service.Held() > 0 })
-	r.Crash("") // the page's only background command
-	r.TypeAll()
-
-	var want strings.Builder
-	for n := range int64(500_000) {
-		fmt.Fprintf(&want, "%d,%d\n", n, n*n)
-	}
-	equal(t, "reports", r.Service.Applied("/reports"), []string{want.String()})
-	equal(t, "the second worker sent the same report", r.Service.Repeats() > 0, true)
 }
 
 // The deploy comes in the middle of the third charge. That month ends in version 1, and the next has a receipt.

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -49,9 +48,6 @@ func Open(t *testing.T, programs, page string) *Recipe {
 	if page != "overview" {
 		r.dir = filepath.Join(r.dir, page)
 	}
-	if sources, _ := filepath.Glob(filepath.Join(r.dir, "*.go")); len(sources) > 0 {
-		r.useModule(filepath.Join(repository, "examples/recipes", page))
-	}
 	r.readPage(page)
 	return r
 }
@@ -79,17 +75,6 @@ func prepare(t *testing.T, programs string) *Recipe {
 		"EDRI_URL="+r.Node, "SERVICE_URL="+r.Service.url)
 	r.stayOffline()
 	return r
-}
-
-// useModule runs a recipe in Go in its folder of the checkout, with the user's caches.
-func (r *Recipe) useModule(dir string) {
-	r.dir = dir
-	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOFLAGS", "CGO_ENABLED"} {
-		value, err := exec.CommandContext(r.t.Context(), "go", "env", name).Output()
-		must(r.t, err)
-		r.Export(name + "=" + strings.TrimSpace(string(value)))
-	}
-	r.Export("TMPDIR=" + r.t.TempDir()) // a killed `go run` leaves its program there
 }
 
 func startNode(t *testing.T, programs string) (url string) {

@@ -74,7 +74,7 @@ var external = map[string][]string{
 	"google.golang.org/protobuf":             {"event", "internal/format/errorwire", "api/...", "internal/format/run/...", "client/...", "traces", "log", "core/...", "router/...", "cron", "workflows/...", "server/api/...", "integration/collector"},
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
 	"filippo.io/age":                         {"internal/base/encryption"},
-	"github.com/minio/minio-go/v7":           {"internal/base/objects", "examples/recipes/large-results-go"},
+	"github.com/minio/minio-go/v7":           {"internal/base/objects"},
 	"github.com/parquet-go/parquet-go":       {"cmd/edri/internal/export"},
 	"github.com/robfig/cron/v3":              {"cron", "internal/format/crontab"},
 	"github.com/tidwall/btree":               {"store", "log"},

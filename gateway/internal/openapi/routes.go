@@ -76,6 +76,8 @@ func describeRoute(rt *sitedef.Route, c eventdata.Components, pathNames []string
 		about["summary"] = "events"
 	case rt.Output != nil:
 		about["summary"] = "output"
+	case rt.Blob != nil:
+		about["summary"] = "a download"
 	case rt.Page == nil:
 		about["summary"] = "data"
 	}
@@ -133,6 +135,8 @@ func responsesOf(rt *sitedef.Route, c eventdata.Components) eventdata.Object {
 		all["200"] = content("events as they happen", "text/event-stream", eventdata.TextSchema)
 	case rt.Output != nil:
 		all["200"] = content("the output of a run", "text/event-stream", eventdata.TextSchema)
+	case rt.Blob != nil:
+		all["200"] = content("the bytes of a blob", "*/*", eventdata.Object{"type": "string", "format": "binary"})
 	case rt.Then != nil:
 		all["303"] = eventdata.Object{"description": "redirects to " + rt.Then.Text}
 	case rt.Account != "":

@@ -31,6 +31,7 @@ type Route struct {
 	Request, Notify *eventdata.Type
 	Events          *Placeholders
 	Output          *Placeholders // the id of a run
+	Blob            *Placeholders // the id of a blob
 	Tunnel          *eventdata.Type
 	Account         string // an action such as login
 	Webhook         *Webhook
@@ -122,6 +123,7 @@ var routeOptions = map[string]func(*loader, reader, *Route, member){
 	"notify":   func(l *loader, r reader, made *Route, m member) { made.Notify = l.site.TypeOf(r.text(m)) },
 	"events":   func(_ *loader, r reader, made *Route, m member) { made.Events = r.placeholders(m) },
 	"output":   func(_ *loader, r reader, made *Route, m member) { made.Output = r.placeholders(m) },
+	"blob":     func(_ *loader, r reader, made *Route, m member) { made.Blob = r.placeholders(m) },
 	"stream":   func(_ *loader, r reader, made *Route, m member) { made.Stream = r.placeholders(m) },
 	"then":     func(_ *loader, r reader, made *Route, m member) { made.Then = r.placeholders(m) },
 	"message":  func(_ *loader, r reader, made *Route, m member) { made.Message = r.placeholders(m) },
@@ -159,7 +161,7 @@ func (rt *Route) faults(options []member) (faults []string) {
 	given := map[string]bool{}
 	for _, o := range options {
 		given[o.name] = true
-		if slices.Contains([]string{"request", "notify", "events", "output", "tunnel", "socket", "account"}, o.name) && (o.name != "events" || rt.Socket == nil) {
+		if slices.Contains([]string{"request", "notify", "events", "output", "blob", "tunnel", "socket", "account"}, o.name) && (o.name != "events" || rt.Socket == nil) {
 			actions = append(actions, o.name)
 		}
 	}
@@ -180,13 +182,17 @@ func (rt *Route) faults(options []member) (faults []string) {
 		fault("max_body needs a request and a method other than GET, because the gateway keeps files only until their response")
 	case rt.Output != nil && (rt.Method != "GET" || given["page"]):
 		fault("output needs the method GET, and no page")
+	case rt.Blob != nil && (rt.Method != "GET" || given["page"]):
+		fault("blob needs the method GET, and no page")
+	case rt.Blob != nil && !strings.Contains(rt.Blob.Text, "/"):
+		fault("blob must be an id, which is a name, a slash and a hash, such as reports/{id}/{hash}; a placeholder cannot hold a slash")
 	case rt.Events != nil && rt.Method != "GET":
 		fault("events needs the method GET")
 	case rt.Method == "GET" && rt.Notify != nil, rt.Method == "GET" && rt.Request != nil && !rt.Request.IsUnrecorded():
 		fault("GET must change nothing, since other sites can make browsers send it: use POST, or a request with recorded: false")
 	}
 	for name, of := range map[string][]string{
-		"message": {"then"}, "changes": {"with"}, "stream": {"request", "notify", "socket", "tunnel"}, "then": {"request", "notify", "account"}, "from": {"request", "notify", "page", "with", "socket", "tunnel", "output"},
+		"message": {"then"}, "changes": {"with"}, "stream": {"request", "notify", "socket", "tunnel"}, "then": {"request", "notify", "account"}, "from": {"request", "notify", "page", "with", "socket", "tunnel", "output", "blob"},
 		"wait": {"request"}, "raw": {"max_body"}, "form": {"request", "notify", "account"},
 	} {
 		if given[name] && !slices.ContainsFunc(of, func(o string) bool { return given[o] }) {
@@ -219,7 +225,7 @@ func (rt *Route) typeFaults() (faults []string) {
 		faults = append(faults, fmt.Sprintf("%s is a %s in %s, not a %s", t.Name, t.Checks.Kind(), TypesFile, kind))
 	}
 	var used []string
-	for _, b := range []*Placeholders{rt.Stream, rt.Events, rt.Output} {
+	for _, b := range []*Placeholders{rt.Stream, rt.Events, rt.Output, rt.Blob} {
 		if b != nil {
 			used = append(used, b.names...)
 		}
@@ -300,10 +306,10 @@ func (rt *Route) IsLive() bool {
 	return rt.Method == http.MethodGet && rt.Request == nil && rt.Page != nil && rt.Page.Blocks.Any()
 }
 
-// IsEndless reports whether the answer to a request is a stream of events: of a route with events or output, or of
-// the live blocks of a page.
+// IsEndless reports whether the answer to a request has no time limit. It is a blob, or a stream of events: of a
+// route with events or output, or of the live blocks of a page.
 func (rt *Route) IsEndless(r *http.Request) bool {
-	return rt.Events != nil || rt.Output != nil || rt.TakesWebSocket() || rt.IsLive() && headers.IsEventSource(r)
+	return rt.Events != nil || rt.Output != nil || rt.Blob != nil || rt.TakesWebSocket() || rt.IsLive() && headers.IsEventSource(r)
 }
 
 // IsCacheable reports whether events announce every change of the route's page. Runs and responses can

@@ -79,7 +79,7 @@ var soakTypists = []typist{
 	{"traces", sdkTests, "TestCommandsOfTheTracesPageRun TestPythonMakesSpans", "operate/traces.md"},
 	{"links", "integration/tests/links", "TestCommandsOfTheLinksPageRun TestSitesLinkToASwitchAcrossMachines", "operate/links/replicate.md"},
 	{"repairs", "integration/tests/workflows", "TestCommandsThatRepairARunWork", "operate/workflows/failures.md"},
-	{"recipes", "integration/recipes", "TestRecipesSurviveAKilledWorker", "recipes/*.md"},
+	{"recipes", "integration/recipes", "TestRecipesSurviveAKilledWorker/[^l].*", "recipes/*.md"}, // all but large-results
 }
 
 const siteFragments = "its blocks are parts of a site, whose test needs private names; make soak serves the release's shop instead"
@@ -95,6 +95,7 @@ var notTyped = map[string]string{
 	"operate/deploy/*.md":                 "they deploy the release's own image and chart, and need root",
 	"performance.md":                      "it measures other systems for minutes",
 	"recipes/agent-*.md":                  "they need a browser and a mock of a language model",
+	"recipes/large-results*.md":           "they need the libraries for S3, and use only steps that return small values",
 	"reference/commands.md":               "its examples are those of --help, and need data that the page does not create",
 	"reference/workflows/filters.md":      "its block is a filter, and no command",
 	"web/sockets.md":                      siteFragments,

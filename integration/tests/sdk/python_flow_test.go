@@ -61,7 +61,7 @@ func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
 func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	runFlowTests(t, "python3", harness.PythonEnv(t), "test_testing", "test_raised", "test_mistakes", "test_unfinished", "test_years",
+	runFlowTests(t, "python3", harness.PythonEnv(t), "test_testing", "test_raised", "test_mistakes", "test_unfinished", "test_years", "test_blob_steps", "test_owners",
 		"test_branch_failures", "test_canceled_loop")
 }
 

@@ -8,6 +8,8 @@ from ._internal.aggregates.aggregate import Aggregate
 from ._app import App
 from ._async_client import AsyncClient
 from ._internal.steps.attempts import Attempt, attempt
+from ._internal.client.blobs import Blob
+from ._internal.client.owners import OwnerCounts, OwnerErasure, OwnerReport, Unreached
 from ._internal.client.blocking import Tunnel
 from ._internal.tunnels.caller_end import AsyncTunnel
 from ._internal.client.queues import QueueInfo, QueueKey
@@ -61,6 +63,7 @@ __all__ = [
     "AsyncTunnel",
     "Attempt",
     "Batch",
+    "Blob",
     "Cancel",
     "CancelLater",
     "Change",
@@ -81,6 +84,9 @@ __all__ = [
     "Op",
     "OutcomeUnknown",
     "OutputPart",
+    "OwnerCounts",
+    "OwnerErasure",
+    "OwnerReport",
     "Problem",
     "Put",
     "Queue",
@@ -103,6 +109,7 @@ __all__ = [
     "Terminate",
     "Timeout",
     "Tunnel",
+    "Unreached",
     "Upload",
     "Work",
     "Workflow",

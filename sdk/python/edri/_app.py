@@ -15,6 +15,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overload
 
 from ._async_client import AsyncClient
+from ._client import Client
 from ._internal.checks.options import checked
 from ._internal.checks.releases import check_defaults
 from ._internal.deliveries.middleware import Middleware
@@ -25,6 +26,7 @@ from ._internal.host.app_parts import Part
 from ._internal.host.link import start_thread
 from ._internal.steps.attempts import Attempts
 from ._internal.steps.output_writer import OutputSender
+from ._internal.steps.step_client import StepClient
 from ._internal.values.duration import Seconds, in_seconds
 from ._internal.warnings.scope import Within, new_scope
 from ._internal.worker.lifecycle import Worker
@@ -366,7 +368,8 @@ class App(Handlers):
         parts: list[Part] = []
         if self._workflows:
             parts.append(Copies(self._workflows, self._steps, self._stuck_after))
-            parts.append(Attempts(self._steps, self._middleware, OutputSender(lambda: self._servers)))
+            client = StepClient(lambda: Client(cast(Any, self._servers), silence=list(self._scope.silence)))
+            parts.append(Attempts(self._steps, self._middleware, OutputSender(lambda: self._servers), client))
         if self._handlers:
             parts.append(Members(self._handlers, self._servers, self._middleware, bool(self._workflows), self._scope))
         if not parts:

@@ -14,27 +14,32 @@ from ._consumer import Consumer
 from ._errors import Error
 from ._internal.checks.options import checked
 from ._internal.checks.releases import check_defaults
+from ._internal.client.blobs import BlobCalls
 from ._internal.client.definitions import DefiningCalls
 from ._internal.client.events import EventCalls
 from ._internal.client.keys import KeyCalls
 from ._internal.client.output import OutputCalls
+from ._internal.client.owners import OwnerCalls
 from ._internal.client.queues import QueueCalls
 from ._internal.client.repairs import RepairCalls
 from ._internal.client.runs import RunCalls
 from ._internal.client.uploads import UploadCalls
 from ._internal.connection.batcher import Batcher
 from ._internal.connection.io_asyncio import OnLoop, PerLoop
+from ._internal.connection.refusals import decode_error
 from ._internal.deliveries.effects import Handler
 from ._internal.deliveries.runners import Code, is_async, runner_for
 from ._internal.tunnels.caller_end import AsyncTunnel
 from ._internal.values.duration import Seconds, in_seconds
 from ._internal.warnings.scope import new_scope
 from ._servers import TLS, Token, find_servers
-from ._transport import Transport, Tries, decode_error
+from ._transport import Transport, Tries
 from ._values import AnyEvent, Message, as_event, encode_event, nanoseconds
 
 
-class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls, OutputCalls, RepairCalls, QueueCalls, UploadCalls):
+class Calls(
+    EventCalls, KeyCalls, DefiningCalls, RunCalls, OutputCalls, RepairCalls, QueueCalls, UploadCalls, BlobCalls, OwnerCalls
+):
     """The calls that both clients share."""
 
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import inspect
 import threading
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from ._async_client import Calls, opening
 from ._internal.client.blocking import Tunnel, consume
+from ._internal.client.blocking_method import blocking_method
 from ._internal.deliveries.effects import Handler
 from ._internal.connection.io import Blocking, finish, iterate
 from ._internal.checks.options import checked
@@ -31,23 +31,13 @@ if TYPE_CHECKING:
 
 
 def _call(method: Callable[Concatenate[Calls, P], Awaitable[T]]) -> Callable[Concatenate[Client, P], T]:
-    return _blocking(method, finish)
+    return blocking_method(method, finish)
 
 
 def _iterator(
     method: Callable[Concatenate[Calls, P], AsyncGenerator[T, None]],
 ) -> Callable[Concatenate[Client, P], Generator[T, None, None]]:
-    return _blocking(method, iterate)
-
-
-def _blocking(method: Callable[..., Any], run: Callable[[Any], Any]) -> Callable[..., Any]:
-    def call(self: Client, /, *args: Any, **options: Any) -> Any:
-        return run(method(self._calls, *args, **options))
-
-    # Not functools.wraps: Mock(spec=Client) would follow __wrapped__, and make the call async.
-    call.__name__, call.__qualname__, call.__doc__ = method.__name__, "Client." + method.__name__, method.__doc__
-    vars(call)["__signature__"] = inspect.signature(method)
-    return call
+    return blocking_method(method, iterate)
 
 
 @checked
@@ -108,6 +98,14 @@ class Client:
     watch = _iterator(Calls.watch)
     create_bucket = _call(Calls.create_bucket)
     delete_bucket = _call(Calls.delete_bucket)
+
+    put_blob = _call(Calls.put_blob)
+    read_blob = _iterator(Calls.read_blob)
+    delete_blob = _call(Calls.delete_blob)
+
+    show_owner = _call(Calls.show_owner)
+    erase_owner = _call(Calls.erase_owner)
+    wait_erased = _call(Calls.wait_erased)
 
     subscribe = _call(Calls.subscribe)
     unsubscribe = _call(Calls.unsubscribe)

@@ -19,6 +19,7 @@ from ._internal.connection.http import Response, request
 from ._internal.connection.io import IO, UNLIMITED, Connection, Receiver
 from ._internal.connection.node_monitor import stop_watching, watching
 from ._internal.connection.open_watches import OpenWatches
+from ._internal.connection.refusals import refusal_of
 from ._internal.values.to_plain import to_plain
 from ._internal.runtime.fork import this_process
 from ._servers import Server
@@ -45,11 +46,6 @@ _OLDEST_NODE = "0.8"
 _JSON = {"Content-Type": "application/json"}
 # A leader of 0.7.0, during a rolling upgrade, sends effect keys only with this header.
 _HEADERS = {"Subscriptions/Fetch": {**_JSON, "Edri-Effect-Keys": "true"}}
-
-DOUBTFUL = {"outcome_unknown", "deadline_exceeded", "internal"}
-
-# For answers without edri's code, which come from a proxy or from a node that lacks the call.
-_CODE_OF_STATUS = {400: "internal", 401: "unauthenticated", 403: "denied", 404: "internal", 413: "too_large"}
 
 _encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=to_plain).encode
 
@@ -205,7 +201,7 @@ class Attempt:
         self.epoch = self._transport.epochs.meet(response.headers.get("edri-epoch"))
         if response.status == 200:
             return response
-        refusal = _refusal(response, await response.read(), tries)
+        refusal = refusal_of(response, await response.read(), tries)
         if refusal.code == "unauthenticated" and not tries.renewed and server.headers() != credentials:
             tries.renewed = True  # a call may wait for longer than its token lasts
             raise Error("unavailable", refusal.message)
@@ -244,29 +240,3 @@ class Attempt:
         if result is None:
             raise TimeoutError(f"no answer for {time.monotonic() - began:.1f} s")
         return result
-
-
-def _refusal(response: Response, body: bytes, tries: Tries) -> Error:
-    code = response.headers.get("edri-error-code")
-    if not code or code in DOUBTFUL:
-        tries.in_doubt = True
-    if not code:
-        text = body[:200].decode(errors="replace").strip()
-        return Error(_CODE_OF_STATUS.get(response.status, "unavailable"), f"HTTP {response.status}: {text}")
-    return error_in(json.loads(body), code)
-
-
-def error_in(answer: Message, code: str) -> Error:
-    """Decodes the error of a procedure or a route. code applies if the answer has no details."""
-    for detail in answer.get("details", []):
-        if detail["type"] == "edri.v1.Error" and "debug" in detail:
-            return decode_error(detail["debug"])
-    return Error(code, answer.get("detail") or answer.get("message", ""))
-
-
-def decode_error(message: Message) -> Error:
-    violations = {v.get("op", 0): decode_error(v["error"]) for v in message.get("violations", [])}
-    error = Error(message["code"], message.get("message", ""), violations)
-    error.position = int(message.get("position", 0))
-    error._stream = message.get("stream", "")
-    return error

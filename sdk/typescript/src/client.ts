@@ -1,7 +1,9 @@
 import type { Arrived } from "./values/decoded-types.js";
 import { Batcher } from "./connection/batcher.js";
 import { SharingSessions } from "./connection/commit-many.js";
-import { readKeys } from "./client/buckets.js";
+import { deleteBlob, putBlob, readBlob } from "./client/blobs.js";
+import { entries, readKeys } from "./client/buckets.js";
+import { eraseOwner, showOwner, waitErased } from "./client/owners.js";
 import { type OpenedTunnel, openTunnel, type TunnelOptions } from "./tunnels/caller-end.js";
 import { connectionOf } from "./connection/addresses.js";
 import { Consumer } from "./consumer.js";
@@ -19,7 +21,7 @@ import { warnOnConsole } from "./connection/outage.js";
 import { type OutputOptions, type OutputPart, OutputReader } from "./client/output.js";
 import { encodePassSignal } from "./operations/pass-signal.js";
 import { decodeQueue, encodeSet, type QueueState } from "./client/queues.js";
-import type { KeyLimits, Limits } from "./types/queue.js";
+import type { Blob, BlobData, BlobOptions, EraseOptions, KeyLimits, Limits, OwnerErasure, OwnerOptions, OwnerReport } from "./types/public.js";
 import { readBatches, readEvents } from "./reader.js";
 import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } from "./client/repairs.js";
 import { call } from "./client/requests.js";
@@ -167,14 +169,8 @@ export class Client {
   }
 
   /** Yields the keys with a prefix, in order. It reads them in pages, so they are not one snapshot. */
-  async *entries<T = unknown>(prefix = "", { bucket = "default" }: InBucket = {}): AsyncGenerator<Entry<T>, void> {
-    let after = "";
-    for (;;) {
-      const { keys = [], more } = (await readKeys(this.#transport, "Keys/List", { bucket, prefix, after })) ?? {};
-      yield* keys.map(wire.decodeEntry);
-      if (!more) return;
-      after = keys.at(-1).key;
-    }
+  entries<T = unknown>(prefix = "", { bucket = "default" }: InBucket = {}): AsyncGenerator<Entry<T>, void> {
+    return entries(this.#transport, bucket, prefix);
   }
 
   /** Sets a key and returns its new revision. A string is stored as text, a Uint8Array as it is, the rest as JSON. */
@@ -204,6 +200,36 @@ export class Client {
   /** Deletes a bucket with all its keys, and reports whether it existed. */
   deleteBucket(name: string): Promise<boolean> {
     return existed(this.#sessions.commit([{ deleteBucket: { name } }]));
+  }
+
+  /** Stores up to 1 GiB. The same name and bytes give the same blob, so a put that has failed can be repeated. */
+  putBlob(data: BlobData, options: BlobOptions): Promise<Blob> {
+    return putBlob(this.#transport, data, options);
+  }
+
+  /** Yields the bytes of a blob in pieces, until the `signal` aborts. The last piece comes only if the digest is right. */
+  readBlob(blob: Pick<Blob, "id"> | string, { signal }: { signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array, void> {
+    return readBlob(this.#transport, blob, signal);
+  }
+
+  /** Deletes a blob, if it exists. */
+  deleteBlob(blob: Pick<Blob, "id"> | string): Promise<void> {
+    return deleteBlob(this.#transport, blob);
+  }
+
+  /** Counts the data whose name is the owner, such as "customer/c-3", or begins with the owner and a slash. */
+  showOwner(owner: string, options: OwnerOptions = {}): Promise<OwnerReport> {
+    return showOwner(this.#transport, owner, options);
+  }
+
+  /** Erases the data that showOwner counts from the disks of all nodes, and returns the receipt. */
+  eraseOwner(owner: string, options: EraseOptions = {}): Promise<OwnerErasure> {
+    return eraseOwner(this.#transport, owner, options);
+  }
+
+  /** Waits for the receipt of an owner's latest erasure, until the `signal` aborts. Fails with "check_failed" if it needs a person. */
+  waitErased(owner: string, { signal }: { signal?: AbortSignal } = {}): Promise<OwnerErasure> {
+    return waitErased(this.#transport, owner, signal);
   }
 
   /** Creates a schedule, or replaces its times and action. A paused schedule stays paused. */

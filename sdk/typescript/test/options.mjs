@@ -46,6 +46,7 @@ const values = [
 /** These carry data, or are members that only the SDK's own definitions set. */
 const noOptions = [
   /^edri\.(EdriError|Failure|OutcomeUnknown|Problem|Reject|RunFailed|TimeoutError|ExactNumber)#|^edri\.Retry#0/,
+  /^Attempt\.putBlob/, // it passes its options on to Client.putBlob
   /^Client\.(call|openTunnel)#0\.(response|messages)/,
   /(\.workflow\.name|(types\[\]|nextEvent#0)\.type)$/,
 ];

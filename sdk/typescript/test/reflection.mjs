@@ -36,7 +36,7 @@ const nameOf = (type) => (type.aliasSymbol ?? type.symbol)?.name;
 const choices = (type) => (type.isUnion() ? type.types : [type]);
 const itemOf = (type) => checker.isArrayType(type) && checker.getTypeArguments(type)[0];
 const isFunction = (type) => type.getCallSignatures().length > 0 && !(nameOf(type) in opaque);
-const isData = (type) => choices(type).some((t) => t.flags & (Flags.Any | Flags.Unknown | Flags.TypeParameter));
+const isData = (type) => nameOf(type) === "BlobData" || choices(type).some((t) => t.flags & (Flags.Any | Flags.Unknown | Flags.TypeParameter));
 const hasMembers = (type) => type.flags & (Flags.Object | Flags.Intersection) && !(nameOf(type) in opaque) && !isFunction(type);
 
 /** Reports whether a simple value, or a list of such values, has a type. */
@@ -56,6 +56,7 @@ export function fits(value, type) {
 function sample(whole) {
   const [type] = choices(whole);
   if (type.flags & Flags.Undefined) return undefined;
+  if (nameOf(whole) === "BlobData") return new Uint8Array();
   if (nameOf(type) in opaque) return opaque[nameOf(type)];
   if (type.isLiteral()) return type.value;
   if (type.flags & Flags.String) return "neighbour";

@@ -12,8 +12,9 @@ const monthly = workflow("monthly", 1, async (ctx, left: number): Promise<string
 
 const render = step("render", (size: number) => "x".repeat(size));
 const report = workflow("report", 1, async (ctx, size: number) => (await ctx.run(render, size)).length);
+const padding = workflow("padding", 1, async (_, size: number) => "x".repeat(size));
 
-const cluster = await testCluster({ workflows: [monthly, report], steps: [render], warn() {} });
+const cluster = await testCluster({ workflows: [monthly, report, padding], steps: [render], warn() {} });
 after(() => cluster.close());
 
 test("a result outlives the retention of its run", async () => {
@@ -25,9 +26,10 @@ test("a result outlives the retention of its run", async () => {
   await rejects(cluster.result(fails), { type: "declined" });
 });
 
-test("the error of a large result names the recipe", async () => {
+test("the error of a large result names blobs", async () => {
   // The host refuses the first size, and the SDK the second.
   for (const size of [2 << 20, 9 << 20]) {
-    await rejects(cluster.result(await cluster.client.start(report, size)), /docs\/recipes\/large-results\.md/);
+    await rejects(cluster.result(await cluster.client.start(report, size)), /as a blob.*docs\/guides\/blobs\.md/);
   }
+  await rejects(cluster.result(await cluster.client.start(padding, 2 << 20)), /as a blob/);
 });

@@ -30,7 +30,7 @@ import (
 const maxDryTurns = 5000
 
 // largeResultsAdvice ends the message about a result that is too large.
-const largeResultsAdvice = "; store the value elsewhere, and pass a reference, as docs/recipes/large-results.md shows"
+const largeResultsAdvice = "; store the value as a blob, and pass a reference, as docs/guides/blobs.md shows"
 
 // oversize tracks finished work whose result was too large to record.
 type oversize struct {

@@ -14,9 +14,10 @@ NO_OPTIONS = {
     *("Appended", "AsyncTunnel", "Attempt", "Batch", "Change", "Delivery", "Entry", "Error", "Failure", "File"),
     *("HandlerTunnel", "Info", "Problem", "QueueInfo", "QueueKey", "Recorded", "RepairPreview", "RunFailed"),
     *("RunInfo", "Step", "Task", "Timeout", "Tunnel", "Upload", "Workflow", "OutputPart", "Work"),
+    *("Blob", "OwnerCounts", "OwnerErasure", "OwnerReport", "Unreached"),
 }
 # Any value is data. The encoder of operations names their classes itself.
-DATA = re.compile(r"(Any|object|In|P\.\w+|(builtins\.)?type\[T\]|Op|Append \| .*)( \| None)?")
+DATA = re.compile(r"(Any|BlobData|object|In|P\.\w+|(builtins\.)?type\[T\]|Op|Append \| .*)( \| None)?")
 # These only pass their arguments on, or belong to asyncio.
 PASSING_ON = {"execute", "Event.of", "Task.cancel", "Task.add_done_callback", "Task.remove_done_callback"}
 
@@ -39,6 +40,8 @@ SAMPLES = {
     "AnyEvent": edri.Event("t"),
     "App": edri.App(),
     "Delivery": edri.Delivery(None, 1, ""),
+    "Blob": edri.Blob("a/b", 0, ""),
+    "BlobData": b"",
     "Upload": edri.Upload("", "", 0, ""),
 }
 

@@ -29,6 +29,11 @@ async def report(size: int) -> int:
     return len(await render(size))
 
 
+@app.workflow()
+async def padding(size: int) -> str:
+    return "x" * size
+
+
 class Years(unittest.TestCase):
     def test_a_result_outlives_the_retention_of_its_run(self) -> None:
         with testing.Cluster(app) as cluster:
@@ -39,8 +44,10 @@ class Years(unittest.TestCase):
             with self.assertRaisesRegex(edri.RunFailed, "the card has expired"):
                 cluster.result(fails)
 
-    def test_the_error_of_a_large_result_names_the_recipe(self) -> None:
+    def test_the_error_of_a_large_result_names_blobs(self) -> None:
         with testing.Cluster(app) as cluster:
             for size in 2 << 20, 9 << 20:  # the host refuses the first, and the SDK the second
-                with self.assertRaisesRegex(edri.Error, "docs/recipes/large-results.md"):
+                with self.assertRaisesRegex(edri.Error, "as a blob.*docs/guides/blobs.md"):
                     cluster.result(cluster.client.start(report, size))
+            with self.assertRaisesRegex(edri.RunFailed, "as a blob"):
+                cluster.result(cluster.client.start(padding, 2 << 20))

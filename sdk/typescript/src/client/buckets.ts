@@ -2,7 +2,8 @@
 
 import { hasCode, missingBuckets } from "../errors.js";
 import type { Transport } from "../transport.js";
-import type { Message } from "../wire.js";
+import type { Entry } from "../types.js";
+import { decodeEntry, type Message } from "../wire.js";
 
 /** Returns undefined for a missing key. A missing bucket is an error. */
 export function readKeys(transport: Transport, procedure: string, request: Message, signal?: AbortSignal): Promise<Message | undefined> {
@@ -28,4 +29,15 @@ export async function listKeys(transport: Transport, request: Message, signal?: 
   // The error has no position. If the bucket is still missing after the status, its first key comes after that position.
   const { lastPosition: position } = await transport.call("Cluster/Status", {}, { signal });
   return (await list()) ?? { position };
+}
+
+/** Yields the keys with a prefix, page by page. */
+export async function* entries<T>(transport: Transport, bucket: string, prefix: string): AsyncGenerator<Entry<T>, void> {
+  let after = "";
+  for (;;) {
+    const { keys = [], more } = (await readKeys(transport, "Keys/List", { bucket, prefix, after })) ?? {};
+    yield* keys.map(decodeEntry);
+    if (!more) return;
+    after = keys.at(-1).key;
+  }
 }

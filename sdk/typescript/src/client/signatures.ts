@@ -10,6 +10,8 @@ import { anything, condition, type Fields, optional } from "../checks/rules.js";
 import type { QueryOptions, UpdateOptions } from "./runs.js";
 import { options, type Signature } from "../checks/signatures.js";
 import type * as types from "../types.js";
+import type { BlobOptions } from "../types/blob.js";
+import type { EraseOptions, OwnerOptions } from "../types/owner.js";
 
 const name = is.text;
 const key = is.text;
@@ -67,8 +69,20 @@ const risks = { accept: o.texts, repeat: o.texts, strict: flag };
 const retry = { run, options: options<RetryOptions>({ note: text, step: selector, results, ...risks }) };
 const point = is.shape<ResetOptions>({ step: text, seq: integer, revision: integer, reason: text, dropSignals: flag, ...risks });
 
+const blobId = is.rule("a Blob or its id", is.asText);
+const reference = is.including({ id: is.text });
+const blob: is.Rule = (value, ...rest) => ("id" in Object(value) ? reference : blobId)(value, ...rest);
+/** A string could be a text or a path. */
+const blobData = is.suchThat("bytes such as Buffer.from(text), or a stream such as createReadStream(path)", (value) => {
+  return is.has(value, "stream") || (typeof value === "object" && (Symbol.iterator in Object(value) || Symbol.asyncIterator in Object(value)));
+});
+const blobName = is.rule("a name, or in a step call attempt.putBlob", is.asText);
+const blobOptions = is.shape<BlobOptions>({ name: blobName, type: text, ttlMs: ms, withRun: text, signal });
+const furtherData = { streams: o.texts, keys: o.texts, runs: text };
+const erase = options<EraseOptions>({ ...furtherData, openRuns: optional(is.choice("cancel", "terminate")), wait: flag, signal });
+
 /** The methods of Client that return no promise. */
-export const iterators = "read follow readBatches followBatches entries watch readUpload runs history output".split(" ");
+export const iterators = "read follow readBatches followBatches entries watch readUpload readBlob runs history output".split(" ");
 
 export const ofClient = {
   close: {},
@@ -93,6 +107,12 @@ export const ofClient = {
     options: options<types.BucketOptions>({ history: integer, ttlMs: ms, maxValueBytes: integer, maxKeys: integer, keepDeletedMs: ms }),
   },
   deleteBucket: { name },
+  putBlob: { data: blobData, options: (value, ...rest) => blobOptions(value ?? {}, ...rest) },
+  readBlob: { blob, options: cancelable },
+  deleteBlob: { blob },
+  showOwner: { owner: name, options: options<OwnerOptions>(furtherData) },
+  eraseOwner: { owner: name, options: erase },
+  waitErased: { owner: name, options: cancelable },
   schedule: { name, schedule },
   pauseSchedule: { name, note: text },
   resumeSchedule: { name },

@@ -53,9 +53,9 @@ export function encodeValue(value: unknown): string {
 }
 
 /** Throws unless the JSON fits a line. */
-export function checkLength(text: string): string {
+export function checkLength(text: string, advice = ""): string {
   if (text.length <= maxLength) return text;
-  throw new Failure("edri.too_large", `the value has ${text.length} characters, and the limit is 1 MiB`, {
+  throw new Failure("edri.too_large", `the value has ${text.length} characters, and the limit is 1 MiB${advice}`, {
     final: true,
   });
 }

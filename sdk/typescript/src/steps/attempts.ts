@@ -181,6 +181,9 @@ export class Attempts {
         output ??= new OutputWriter(this.client, message);
         output.add(item);
       },
+      putBlob: (data, options) => {
+        return this.client.putBlob(data, { ...options, name: options?.name ?? runId, signal: options?.signal ?? kept.controller.signal });
+      },
       heartbeat: (details?: unknown) => {
         kept.beat = details === undefined ? (kept.beat ?? "") : `,"details":${encodeDetails(details)}`;
         if (performance.now() - kept.beatAt >= beatMs) this.#beat(kept);

@@ -346,7 +346,9 @@ export class Copy implements Guarded {
   #encode(command: Message, trace = this.start.trace): string {
     if (trace) command = { ...command, at: placeOf(new Error()) };
     const text = toJSON(command);
-    return checkLength(command.op === "step" ? this.inputs.shrink(this.#seq + 1, command, text) : text);
+    // Code can catch the error of any other command, so a replay needs that message unchanged.
+    const advice = command.op === "return" ? "; store the value as a blob in a step, and return its reference" : "";
+    return checkLength(command.op === "step" ? this.inputs.shrink(this.#seq + 1, command, text) : text, advice);
   }
 
   /** Delivers the next signals if they came after this timer, or after none. Returns the index of the rest. */

@@ -6,6 +6,7 @@ import * as rules from "../checks/options.js";
 import { declared } from "../client/queues.js";
 import { callback, checked, text } from "../checks/rules.js";
 import { checkClasses } from "./declared-errors.js";
+import type { Blob, BlobData, BlobOptions } from "../types/blob.js";
 import type { RetryPolicy, StepDefinition, StepOptions } from "../types/step-options.js";
 import type { Write } from "../types/write.js";
 import type { Message } from "../wire.js";
@@ -30,6 +31,8 @@ export interface Attempt {
   commit(...effects: Write[]): void;
   /** Adds a JSON value to the run's output, which Client.output reads. A retry's output replaces this attempt's output. */
   output(item: unknown): void;
+  /** Is client.putBlob, with the run's id as the default name, and with the attempt's signal. */
+  putBlob(data: BlobData, options?: Partial<BlobOptions>): Promise<Blob>;
   /** Says that the step is alive. The next attempt gets the details. */
   heartbeat(details?: unknown): void;
 }

@@ -98,6 +98,12 @@ def _filter(value: Any, name: str) -> Any:
     return mapping_of(_dialect, {**rules, "all": list_of(_filter), "any": list_of(_filter)})(value, name)
 
 
+def _is_blob_data(value: Any) -> bool:
+    """A str could be a text or a path."""
+    is_source = any(hasattr(value, name) for name in ("__fspath__", "read", "__iter__", "__aiter__"))
+    return isinstance(value, memoryview) or (is_source and not isinstance(value, str) and not hasattr(value, "keys"))
+
+
 def _instance(*classes: type, remedy: str = "") -> Rule:
     return such_that(lambda value: isinstance(value, classes), remedy)
 
@@ -164,6 +170,10 @@ _BY_ANNOTATION: dict[str, Rule] = {
     "Upload | Mapping[str, Any]": such_that(
         lambda file: hasattr(file, "sha256") or (hasattr(file, "keys") and "sha256" in file), "pass a file of the request"
     ),
+    "Blob | str": one_of(
+        "pass an edri.Blob or its id", such_that(lambda blob: hasattr(blob, "keys") and "id" in blob, ""), having("id"), text
+    ),
+    "BlobData": such_that(_is_blob_data, "pass bytes such as text.encode(), a pathlib.Path, a binary file, or an iterable of bytes"),
     "TLS": _instance(str, os.PathLike, ssl.SSLContext, remedy="pass a folder or an SSLContext"),
     "Token": one_of("pass a str, or a function that returns one", _instance(str), _function),
     "threading.Event": _stop,

@@ -13,8 +13,9 @@ from itertools import takewhile
 
 from ..._errors import Error, OutcomeUnknown
 from ..._sessions import MAX_SESSIONS, Sessions
-from ..._transport import DOUBTFUL, Tries, decode_error
+from ..._transport import Tries
 from ..._values import Message
+from .refusals import DOUBTFUL, decode_error
 from .session import Session
 
 # The cluster gives these instead of a commit's result.

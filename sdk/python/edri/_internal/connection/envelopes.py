@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import json
 
-from ..._transport import error_in
 from ..._values import Message
+from .refusals import error_in
 
 
 def envelope(message: bytes) -> bytes:

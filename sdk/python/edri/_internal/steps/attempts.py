@@ -15,11 +15,13 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
+from ..._client import Client
 from ..._errors import Failure, Problem
 from ..._ops import Append, AppendLater, CancelLater, CheckStream, Delete, Put, Signal, Start
 from ..._transport import logger
 from ..._values import Message
 from ..checks.options import checked
+from ..client.blobs import run_of_step
 from ..connection import traces
 from ..deliveries.effects import Reject, Retry, has_effects, retry_delay
 from ..deliveries.middleware import Middleware, Work, await_within, call_within
@@ -37,6 +39,7 @@ from ..workflows.declared_errors import Classes, as_failure
 from ..workflows.definitions import Step
 from ..workflows.user_function import Function
 from .output_writer import OutputSender, OutputWriter
+from .step_client import StepClient
 from .threads import StepThreads
 
 _MAX_HEARTBEAT_BYTES = 64 << 10
@@ -73,6 +76,7 @@ class Attempt:
         """The memo of the run, or None."""
         self._origin: Message | None = step.get("origin")
         self._sender: OutputSender | None = None
+        self._client: StepClient | None = None
         self._raises: Classes = ()
         self._retries_for_ever = True
         self._code: Function | None = None
@@ -103,6 +107,16 @@ class Attempt:
     @effect_id.setter
     def effect_id(self, id: str) -> None:
         self._effect_id = id
+
+    @property
+    def client(self) -> Client:
+        """A blocking client of the App's cluster, for steps that are not async. An async step uses App.client.
+
+        Its calls take effect at once, and again in each attempt.
+        """
+        if not self._client:
+            raise RuntimeError("client works only in a step that a workflow has started")
+        return self._client.get()
 
     def commit(self, *effects: Append | AppendLater | CancelLater | CheckStream | Put | Delete | Start | Signal) -> None:
         """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
@@ -267,7 +281,10 @@ class Attempt:
 class Attempts(Part):
     kinds = ("step", "cancel", "forget", "hold", "release")
 
-    def __init__(self, steps: Mapping[str, Step[..., Any]], middleware: Sequence[Middleware], sender: OutputSender) -> None:
+    def __init__(
+        self, steps: Mapping[str, Step[..., Any]], middleware: Sequence[Middleware], sender: OutputSender, client: StepClient
+    ) -> None:
+        self._client = client
         self._sender = sender
         self._steps = steps
         self._middleware = middleware
@@ -326,6 +343,7 @@ class Attempts(Part):
             kept._cancel()
         self._threads.close()
         self._sender.close()
+        self._client.close()
 
     def _forget(self, key: str) -> None:
         self._asked.pop(self._ids.pop(key, -1), None)
@@ -349,6 +367,7 @@ class Attempts(Part):
         begun._scope = self._wire.scope.of_run(is_older_run=not message.get("defaults"))
         begun._non_retryable = step._options.get("retry", {}).get("nonRetryable", ()) if step else ()
         begun._sender = self._sender
+        begun._client = self._client
         begun._code = step._code if step else None
         begun._retries_for_ever = not message.get("maxAttempts")
         if message.get("attach"):
@@ -368,6 +387,7 @@ class Attempts(Part):
 
     def _call(self, begun: Attempt, step: Step[..., Any], arguments: Message | str) -> None:
         _current.set(begun)
+        run_of_step.set(begun.run)
         set_scope(begun._scope)
         function = partial(step._call, arguments, begun._has_earlier_rules)
         try:
@@ -396,6 +416,7 @@ class Attempts(Part):
 
     async def _await(self, begun: Attempt, function: Callable[[], Any]) -> None:
         _current.set(begun)
+        run_of_step.set(begun.run)
         set_scope(begun._scope)
         begun._task = asyncio.current_task()
         try:

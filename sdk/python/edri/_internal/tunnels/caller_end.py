@@ -17,12 +17,13 @@ from typing import Any
 
 from ..._errors import Error, Problem
 from ..._servers import Server
-from ..._transport import Transport, Tries, decode_error, encode
+from ..._transport import Transport, Tries, encode
 from ..._values import Message
 from ..connection.envelopes import envelope, take_message
 from ..connection.http2 import Duplex, Refused
 from ..connection.io_asyncio import Stream
 from ..connection.node_monitor import watching
+from ..connection.refusals import decode_error
 from ..operations.failures import decode_problem
 from ..values.encode import from_json
 from ..warnings.scope import Within

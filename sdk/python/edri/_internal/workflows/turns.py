@@ -88,7 +88,9 @@ class TurnLoop(_Base):
             text = f'{text[:-1]},"at":{to_json(describe(place_of_frame(frame_at()) or self.trace))}}}'
         encoded = text.encode()
         if len(encoded) > MAX_VALUE_BYTES:
-            raise Failure("edri.too_large", f"a value of {len(encoded)} bytes exceeds 1 MiB", final=True)
+            # Code can catch the error of any other command, so a replay needs that message unchanged.
+            advice = "; store the value as a blob in a step, and return its reference" if text.startswith('{"op":"return"') else ""
+            raise Failure("edri.too_large", f"a value of {len(encoded)} bytes exceeds 1 MiB{advice}", final=True)
         if self.commands is not None and not self.ended:
             self.commands.append(encoded)
 
