@@ -42,7 +42,7 @@ func (c *simCluster) erased(position event.Position) bool {
 	return err == nil && !slices.ContainsFunc(status.Members, func(m consensus.MemberStatus) bool { return m.Pulse.Erased < position })
 }
 
-// A purged event leaves the journal's files soon after an erasure, and Raft's log within an hour,
+// A purged event has left all files, also those of Raft's log, when the nodes report an erasure,
 // though nobody writes. A node that was away when it was asked for does it later.
 func TestErasedEventsAreInNoFile(t *testing.T) {
 	slow.Test(t)
@@ -88,20 +88,14 @@ func TestErasedEventsAreInNoFile(t *testing.T) {
 		}
 		c.start(away)
 		c.eventually("all nodes have erased the events", func() bool { return c.node(c.names[0]) != nil && c.erased(position) })
-		for _, path := range c.filesWith("secret-1") {
-			if filepath.Base(filepath.Dir(path)) == "journal" {
-				t.Errorf("it still stands in %s", path)
-			}
-		}
-		if inBackup("after") {
-			t.Error("it stands in a backup that was made then")
-		}
 		if err := os.RemoveAll(filepath.Join(c.dir, "before")); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Hour)
 		if files := c.filesWith("secret-1"); files != nil {
-			t.Errorf("an hour later it stands in %q", files)
+			t.Errorf("it still stands in %q", files)
+		}
+		if inBackup("after") {
+			t.Error("it stands in a backup that was made then")
 		}
 		c.settle()
 		if got := c.history(away); len(got) != secrets+2 || !slices.Contains(got, fmt.Sprintf("%d purged", secrets)) {
@@ -140,10 +134,37 @@ func TestAnErasureWaitsForABackupThatBeganBefore(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.eventually("all nodes have erased the event", func() bool { return c.erased(position) })
-		for _, path := range c.filesWith("secret") {
-			if filepath.Base(filepath.Dir(path)) != "raft" {
-				t.Errorf("it still stands in %s", path)
+		if files := c.filesWith("secret"); files != nil {
+			t.Errorf("it still stands in %q", files)
+		}
+	})
+}
+
+// The nodes keep their logs for a member that is away, but later erasures do not extend that time.
+func TestFrequentErasuresDoNotKeepTheRaftLog(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		defer c.endAll()
+		c.startAll()
+		c.eventually("all are ready", c.allReady)
+		c.end(c.others(c.leader())[0], false)
+		c.expectAppend("secret")
+		if err := c.node(c.leader()).PurgeStream(t.Context(), "space", 2); err != nil {
+			t.Fatal(err)
+		}
+		for minutes := 0; minutes < 32; minutes += 8 {
+			if files := c.filesWith("secret"); len(files) < 2 {
+				t.Fatalf("after %d minutes it stands in %q, want the logs of two nodes", minutes, files)
 			}
+			if _, err := c.node(c.leader()).Erase(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(8 * time.Minute)
+		}
+		if files := c.filesWith("secret"); files != nil {
+			t.Errorf("it still stands in %q", files)
 		}
 	})
 }

@@ -82,3 +82,32 @@ func TestAMissingRightRefusesOrBlocksTheErasureOfAnOwner(t *testing.T) {
 		t.Errorf("the audit has %q", got)
 	}
 }
+
+func TestAHeldFeatureLevelRefusesOwners(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	cfg := single(t)
+	cfg.HoldFeatureLevel = true
+	g := newGateOf(t, cfg)
+	_, err := g.admin.Owner("customer/c-3").StartErasure(g.ctx, client.RefuseOpenRuns)
+	if event.CodeOf(err) != event.CodeInvalid || !strings.Contains(err.Error(), "need feature level 8") {
+		t.Errorf("got %v, want a refusal that names the level", err)
+	}
+}
+
+// The streams of an erased owner count as purged, so the same name can begin again. A second erasure has its own receipt.
+func TestAnErasedOwnerCanReturn(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	owner := g.admin.Owner("customer/c-3")
+	var receipts []client.OwnerErasure
+	for range 2 {
+		must[client.Appended](t)(g.admin.Append(g.ctx, owner.Name, event.ExpectAny, event.Event{ID: "1", Source: "/s", Type: "signed.up"}))
+		receipts = append(receipts, must[client.OwnerErasure](t)(owner.Erase(g.ctx, client.RefuseOpenRuns)))
+	}
+	want := client.OwnerCounts{Streams: 1, Events: 1}
+	if first, second := receipts[0], receipts[1]; first.Counts != want || second.Counts != want || second.Position <= first.Receipt {
+		t.Errorf("the receipts are %+v", receipts)
+	}
+}

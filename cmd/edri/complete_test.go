@@ -64,7 +64,7 @@ func TestEveryNameIsCompleted(t *testing.T) {
 		}
 	}
 	kinds := regexp.MustCompile(`run|subscription|stream|bucket|schedule|workflow`)
-	noNames := []string{"stream-prefix", "stream-column", "run-timeout", "schedules", "dry-run"}
+	noNames := []string{"stream-prefix", "stream-column", "run-timeout", "schedules", "dry-run", "runs", "run-history"}
 	walk(commandTree(), func(cmd *cobra.Command) {
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			if kind := kinds.FindString(f.Name); kind != "" && !slices.Contains(noNames, f.Name) {

@@ -255,6 +255,8 @@ func (s *Scene) fillTunnels() {
 }
 
 func (s *Scene) fillAccess() {
+	s.show("owners", "owners?name=visitor/v-1")
+	s.showHostile("owners?name=visitor/")
 	s.ok(s.client.SetRole(s.ctx, client.Role{Name: "billing", Limit: client.RoleLimit{Requests: 100}, Grants: []client.Grant{
 		{May: []string{"append", "read"}, Names: map[string][]string{"streams": {"invoice/*", HostileName}}},
 	}}))

@@ -47,6 +47,7 @@ var flagListers = map[string]lister{
 	"start-workflow":     workflowNames,
 	"stream":             streamNames,
 	"subscription":       subscriptionNames,
+	"with-run":           runNames,
 }
 
 // Register lets a shell complete the names in the flags and the first argument of cmd.
