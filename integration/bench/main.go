@@ -140,6 +140,7 @@ var all = []struct {
 	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
 	{"distance", (*bench).distance, "round trips of calls and steps, and rates at a round trip of 2 ms, beside NATS and etcd; after 'make peers'"},
 	{"large", (*bench).largeEvents, "appends of 16 KiB beside NATS, after 'make peers'"},
+	{"blobs", (*bench).blobs, "puts of 64 MiB beside the object store of NATS, and the p99 of appends beside them; after 'make peers'"},
 	{"scattered", (*bench).scattered, "puts of random keys at 700,000 keys, divided by the first 100,000; beside etcd after 'make peers'"},
 	{"capped", (*bench).capped, "writes with a state four times a node's memory, divided by the same with memory to spare; beside etcd after 'make peers'; needs 6 GB and the right to make cgroups"},
 	{"waiting", (*bench).waiting, "memory of a node with 192 MiB while two million runs wait for a worker; needs 4 GB and the right to make cgroups"},

@@ -39,7 +39,7 @@ func rows() []row {
 		searches(), pastValues(), filteredDeliveries(),
 		deliveries("deliveries"), streamChecks(), deciders(), ledgers(), recordedLosses(), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
 		runsInGo(), runsInPython(), runsInTypeScript(), bulkRetries(), children(), spawnedRuns(), requestsOfRuns(), queues(),
-		riskyRepairs(), gatedRepairs(), changedInputs(), cleanups(), openWork(), keptTunnels(), suspendedTunnels(), restartedAnswers(), keys(), readers(), sqlFiles(), exports(), outputs(),
+		riskyRepairs(), gatedRepairs(), changedInputs(), cleanups(), openWork(), keptTunnels(), suspendedTunnels(), restartedAnswers(), keys(), readers(), sqlFiles(), exports(), outputs(), blobs(),
 	}
 }
 

@@ -66,6 +66,7 @@ func Run(t *testing.T, open func(t *testing.T) Harness) {
 		{"a key that is not as expected refuses the whole acknowledgement", keysConflict},
 		{"a checked stream that is not as expected refuses the whole acknowledgement", streamChecks},
 		{"a process reads and changes keys", keysOfAProcess},
+		{"a handler puts, reads and deletes a blob", blobsOfAHandler},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()

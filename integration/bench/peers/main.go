@@ -54,6 +54,7 @@ var loads = map[string]load{
 	"nats append":  natsAppend(closedLoop, eventBytes),
 	"nats large":   natsAppend(closedLoop, largeBytes),
 	"nats deliver": natsDeliver,
+	"nats objects": natsObjects,
 	"etcd append":  etcdLoad(closedLoop, etcdPut),
 	"etcd get":     etcdLoad(closedLoop, etcdGet),
 
@@ -80,7 +81,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 5 || loads[args[0]+" "+args[1]] == nil {
-		return errors.New("usage: peers nats|etcd append|get|spaced-append|spaced-get|large|deliver|scattered|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
+		return errors.New("usage: peers nats|etcd append|get|spaced-append|spaced-get|large|objects|deliver|scattered|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
 	}
 	clients, err := strconv.Atoi(args[3])
 	if err != nil || clients < 1 {
