@@ -153,7 +153,7 @@ func TestTheConsoleShowsNoChunks(t *testing.T) {
 	g.put("orders", "order.placed", "1")
 	user := g.logIn(g.URL(), g.tokens[access.Admin])
 	for path, want := range map[string]string{
-		"/console/events": "order.placed", "/console/events?stream=edri/blobs": "edri/blobs", fmt.Sprint("/console/events/", chunk.Position): "a part of a blob",
+		"/console/events": "order.placed", "/console/events?stream=edri/blobs": "edri/blobs", fmt.Sprint("/console/event?position=", chunk.Position): "a part of a blob",
 	} {
 		_, page := user.request(http.MethodGet, g.URL()+path, nil)
 		if !strings.Contains(page, want) || strings.Contains(page, "edri.blob.chunk") || strings.Contains(page, "private words") {

@@ -30,10 +30,11 @@ type forgetter struct {
 	timers  *runtimers.Timers
 	calls   *calls.Table
 	expired func(*rows.Run, rows.Outcome) // see Machine.Expired
+	idFreed func(*core.Tx, string) error  // see Machine.IDFreed
 }
 
 func (x *execution) forgetter() forgetter {
-	return forgetter{x.tx, &x.runs, &x.timers, &x.calls, x.m.Expired}
+	return forgetter{x.tx, &x.runs, &x.timers, &x.calls, x.m.Expired, x.m.IDFreed}
 }
 
 // keepEnded starts the retention period of an ended run, and enforces the workflow's limit on ended runs.
@@ -144,7 +145,7 @@ func (fg forgetter) forget(r *rows.Run) error {
 		return err
 	}
 	if last == r.Number {
-		if err := restorePreviousRun(fg.tx, r); err != nil {
+		if err := fg.restorePreviousRun(r); err != nil {
 			return err
 		}
 	} else {
@@ -176,7 +177,8 @@ func (fg forgetter) forget(r *rows.Run) error {
 
 // restorePreviousRun makes the previous run with r's id the latest run of that id. If there is none, it deletes the
 // id's row.
-func restorePreviousRun(tx *core.Tx, r *rows.Run) error {
+func (fg forgetter) restorePreviousRun(r *rows.Run) error {
+	tx := fg.tx
 	it := tx.Scan(rows.TextKey(rows.KindOlder, r.ID, 0), rows.TextEnd(rows.KindOlder, r.ID), true)
 	before := uint64(0)
 	if it.Next() {
@@ -188,7 +190,10 @@ func restorePreviousRun(tx *core.Tx, r *rows.Run) error {
 	}
 	if before == 0 {
 		tx.Delete(rows.NameKey(rows.KindID, r.ID))
-		return nil
+		if fg.idFreed == nil {
+			return nil
+		}
+		return fg.idFreed(tx, string(r.ID))
 	}
 	tx.Delete(rows.TextKey(rows.KindOlder, r.ID, before))
 	tx.Note(note.Latest{Number: before, Is: true})

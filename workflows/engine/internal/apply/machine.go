@@ -31,6 +31,8 @@ type Machine struct {
 	Meter Meter
 	// Expired, if set, gets each run that retention is about to delete. It must not keep its arguments.
 	Expired func(*rows.Run, rows.Outcome)
+	// IDFreed, if set, is called when the last run with an id is deleted. Its changes may be rolled back.
+	IDFreed func(tx *core.Tx, id string) error
 }
 
 // New returns a state machine, and registers it with the timer table. The machine keeps the pointer to the event

@@ -32,7 +32,7 @@ func Note(what string, note []byte) error { return event.CheckText(what, note, l
 // error message.
 func JSON(what string, b []byte) error {
 	if len(b) > limits.MaxPayload {
-		return event.TooLarge(what+" in bytes", int64(len(b)), limits.MaxPayload)
+		return TooLarge(what, len(b))
 	}
 	if len(b) > 0 {
 		return Text(what, b)
@@ -90,4 +90,11 @@ func Duration(what string, d int64) error {
 		return Invalid("%s: %d ns is not within 0 and 100 years", what, d)
 	}
 	return nil
+}
+
+// TooLarge returns the error for a value that does not fit into a history.
+func TooLarge(what string, size int) error {
+	e := event.TooLarge(what+" in bytes", int64(size), limits.MaxPayload)
+	e.Message += "; store a large value in a blob, and pass its reference"
+	return e
 }

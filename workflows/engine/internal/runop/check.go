@@ -55,7 +55,7 @@ func CheckStart(o Start) error {
 	case len(o.Memo) > limits.MaxMemo:
 		return event.TooLarge("memo in bytes", int64(len(o.Memo)), limits.MaxMemo)
 	case len(o.Input)+len(o.Memo)+len(o.Attributes) > limits.MaxPayload:
-		return event.TooLarge("input, memo and attributes in bytes", int64(len(o.Input)+len(o.Memo)+len(o.Attributes)), limits.MaxPayload)
+		return check.TooLarge("input, memo and attributes", len(o.Input)+len(o.Memo)+len(o.Attributes))
 	}
 	err := cmp.Or(
 		check.ID(o.ID), CheckType(o.Type), check.JSON("input", o.Input), check.JSON("memo", o.Memo),

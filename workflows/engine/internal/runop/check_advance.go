@@ -217,7 +217,7 @@ func checkEnd(kind string, c *EndRun) error {
 		}
 	}
 	if size := len(c.Outcome.Result) + len(c.Outcome.Failure); size > limits.MaxPayload {
-		return event.TooLarge("result and error in bytes", int64(size), limits.MaxPayload)
+		return check.TooLarge("result and error", size)
 	}
 	return cmp.Or(check.JSON("result", c.Outcome.Result), check.JSON("error", c.Outcome.Failure))
 }

@@ -53,7 +53,7 @@ func CheckComplete(o Complete) error {
 		return check.Invalid("result and error: one of them is needed")
 	}
 	if size := 2*len(o.Note) + len(o.Result) + len(o.Failure); size > limits.MaxPayload {
-		return event.TooLarge("result, error and note in bytes", int64(size), limits.MaxPayload)
+		return check.TooLarge("result, error and note", size)
 	}
 	return cmp.Or(checkTarget(o.Target), event.CheckName("step", o.Step), check.Note("note", o.Note), check.JSON("result", o.Result), checkFailure(o.Failure))
 }

@@ -10,3 +10,7 @@ func HasRun(tx *core.Tx, id string) (bool, error) {
 	number, err := rows.LatestRun(tx.In(rows.Table), []byte(id))
 	return number != 0, err
 }
+
+// OnIDFreed sets the function that apply calls when the last run with an id is deleted. Its changes may be rolled back.
+// Call OnIDFreed before the node is opened.
+func (e *Engine) OnIDFreed(tell func(tx *core.Tx, id string) error) { e.applier.IDFreed = tell }
