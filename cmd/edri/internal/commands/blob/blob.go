@@ -66,8 +66,9 @@ func expiry(b client.BlobInfo) string {
 
 func removeCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
-		Use:   "rm ID...",
-		Short: "Delete blobs",
+		Use:     "rm ID...",
+		Aliases: []string{"delete"},
+		Short:   "Delete blobs",
 		Long: `Delete blobs for good. They leave the quota at once, and the nodes free their disk space
 later. A blob that does not exist is no error.`,
 		Example: `  edri blob ls reports/ -o jsonl | jq -r .id | xargs edri blob rm`,
