@@ -13,4 +13,4 @@ func HasRun(tx *core.Tx, id string) (bool, error) {
 
 // OnIDFreed sets the function that apply calls when the last run with an id is deleted. Its changes may be rolled back.
 // Call OnIDFreed before the node is opened.
-func (e *Engine) OnIDFreed(tell func(tx *core.Tx, id string) error) { e.applier.IDFreed = tell }
+func (m *Machine) OnIDFreed(tell func(tx *core.Tx, id string) error) { m.applier.IDFreed = tell }
