@@ -69,6 +69,7 @@ var alarmsByIncident = map[string][]string{
 	"full-disk": {
 		`n1.ab has 3 [MiB free], below its reserve`,
 		`[the free space of] n1.ab is not known`,
+		`[blobs use] 83% of their quota`,
 	},
 	"damage": {
 		`[the states differ] at entry 9`,
