@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core/access"
@@ -109,5 +110,32 @@ func TestAnErasedOwnerCanReturn(t *testing.T) {
 	want := client.OwnerCounts{Streams: 1, Events: 1}
 	if first, second := receipts[0], receipts[1]; first.Counts != want || second.Counts != want || second.Position <= first.Receipt {
 		t.Errorf("the receipts are %+v", receipts)
+	}
+}
+
+// The end of a parent also ends its children, while the erasure is about to terminate them.
+func TestARunThatEndsByItselfDoesNotBlockAnErasure(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	const children = 200
+	g := newGate(t)
+	wait := func(ctx workflows.Context, _ string) (string, error) { return "", workflows.Sleep(ctx, time.Hour) }
+	child := workflows.Define("child", 1, wait)
+	parent := workflows.Define("parent", 1, func(ctx workflows.Context, in string) (string, error) {
+		for range children {
+			child.StartChild(ctx, in, workflows.ChildOptions{OnClose: workflows.CloseTerminate})
+		}
+		return wait(ctx, in)
+	})
+	defer g.workAs(access.Admin, parent, child)()
+	owner := g.admin.Owner("customer/c-3")
+	g.startFlow(parent, owner.Name, "")
+	g.shows(strconv.Itoa(children+1), func() (string, error) {
+		report, err := owner.Show(g.ctx)
+		return strconv.Itoa(int(report.Counts.OpenRuns)), err
+	})
+	receipt, err := owner.Erase(g.ctx, client.TerminateOpenRuns)
+	if err != nil || receipt.Counts.Runs != children+1 {
+		t.Errorf("got %+v, %v", receipt, err)
 	}
 }

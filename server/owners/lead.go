@@ -107,7 +107,7 @@ func (l Leader) try(ctx context.Context, e *Erasure, p *progress) {
 	blocked := ""
 	switch event.CodeOf(err) {
 	case "":
-	case event.CodeUnavailable, event.CodeOutcomeUnknown, event.CodeOverloaded, event.CodeRevisionConflict, event.CodeCompacted:
+	case event.CodeUnavailable, event.CodeNotLeader, event.CodeOutcomeUnknown, event.CodeOverloaded, event.CodeRevisionConflict, event.CodeCompacted:
 		l.Logger.Debug("a step of an owner's erasure is repeated", "owner", e.Owner, "error", err)
 		return
 	default:

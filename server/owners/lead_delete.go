@@ -32,14 +32,16 @@ type deleter struct {
 	found *Found
 }
 
-// proposeEach commits an operation for each item, in any order. It ignores items that are gone already.
+// proposeEach commits an operation for each item, in any order. It ignores items that are gone, and runs that have
+// ended since the search.
 func proposeEach[T any](ctx context.Context, n Node, op uint32, items []T, body func(T) []byte) error {
 	for some := range slices.Chunk(items, proposedAtOnce) {
 		var proposals sync.WaitGroup
 		errs := make([]error, len(some))
 		for i, item := range some {
 			proposals.Go(func() {
-				if err := n.Propose(ctx, op, body(item)); event.CodeOf(err) != event.CodeNotFound {
+				err := n.Propose(ctx, op, body(item))
+				if code := event.CodeOf(err); code != event.CodeNotFound && code != event.CodeRunEnded {
 					errs[i] = err
 				}
 			})
