@@ -99,7 +99,7 @@ func (e *erasable) has(r *Record) bool { return r.Position < e.first || e.purges
 // queries yields queries that together select these records, except single events.
 func (e *erasable) queries() iter.Seq[Query] {
 	return func(yield func(Query) bool) {
-		if e.first == 1 || yield(Query{To: e.first - 1}) {
+		if e.first == 1 || yield(Query{To: e.first - 1, WithBlobChunks: true}) {
 			e.purges.queries()(yield)
 		}
 	}

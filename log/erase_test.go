@@ -279,3 +279,21 @@ func TestSinglePurgedEventsLeaveTheDisk(t *testing.T) {
 	p.requireErased(t, j, purges)
 	p.requireLeft(t, j, purges)
 }
+
+func TestBlobChunksBeforeTheFirstPositionLeaveTheDisk(t *testing.T) {
+	t.Parallel()
+	p, writer := newPlay(t), newNode(2500)
+	p.history = &history{}
+	for range 90 {
+		p.records = append(p.records, writer.record(spec{stream: BlobStream, typ: BlobChunkType, data: 40}))
+		p.marks = append(p.marks, writer.mark)
+	}
+	if err := p.live(nil, 90); err != nil {
+		t.Fatal(err)
+	}
+	j := p.openPurged(t, nil, new(Purges))
+	if err := j.Erase(t.Context(), p.mark(90).Segment, nil); err != nil {
+		t.Fatal(err)
+	}
+	p.requireErased(t, j, new(Purges))
+}
