@@ -2,6 +2,7 @@ package blobs_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -374,4 +375,25 @@ func TestAClusterWideLimitAndALastingBlobExcludeEachOther(t *testing.T) {
 	_, err := n.try("doc", content(1), blob.Options{})
 	n.want(err, event.CodeInvalid)
 	n.put("doc", content(1), blob.Options{TTL: time.Hour})
+}
+
+// interrupted is a store whose caller gives up while the answer to Begin is on its way.
+type interrupted struct {
+	blobs.Store
+	cancel func()
+}
+
+func (s interrupted) Begin(ctx context.Context, u blob.Upload, o blob.Options) (*blob.Info, error) {
+	_, err := s.Store.Begin(ctx, u, o)
+	s.cancel()
+	return nil, cmp.Or(err, ctx.Err())
+}
+
+func TestAPutThatIsInterruptedAtItsBeginningFreesTheQuota(t *testing.T) {
+	n := setup(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	if _, err := blobio.Put(ctx, interrupted{n.store, cancel}, "doc", bytes.NewReader(content(100)), blob.Options{}); !errors.Is(err, context.Canceled) {
+		t.Fatalf("got %v, want the cancellation", err)
+	}
+	n.wantOnly()
 }

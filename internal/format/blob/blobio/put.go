@@ -37,6 +37,9 @@ func Put(ctx context.Context, s Store, name string, content io.Reader, o blob.Op
 	}
 	existing, err := s.Begin(ctx, u, announced)
 	if err != nil {
+		if ctx.Err() != nil { // the upload may have begun, and would hold its part of the quota
+			abort(ctx, s, u)
+		}
 		return blob.Blob{}, err
 	}
 	if existing != nil {
@@ -44,11 +47,15 @@ func Put(ctx context.Context, s Store, name string, content io.Reader, o blob.Op
 	}
 	info, err := upload(ctx, s, u, content, o)
 	if err != nil {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
-		defer cancel()
-		_ = s.Abort(ctx, u) // see abortTimeout
+		abort(ctx, s, u)
 	}
 	return info.Blob, err
+}
+
+func abort(ctx context.Context, s Store, u blob.Upload) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
+	defer cancel()
+	_ = s.Abort(ctx, u) // see abortTimeout
 }
 
 // remaining returns the number of bytes after the current offset. It returns 0 for a file that cannot seek, such as a pipe.
