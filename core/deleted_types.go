@@ -28,7 +28,7 @@ const (
 	deletedByRule = "r"
 	deletedSingly = "p"
 
-	// A step of a rule reads the events that it deletes. It ends at one of these limits, and the next step goes on.
+	// A step of a rule reads the events that it deletes. The rules of a commit share these limits equally.
 	maxStepEvents = 250_000
 	maxStepBytes  = 128 << 20
 	maxStepTypes  = 4000
@@ -93,13 +93,29 @@ func (c *applier) noteRuled(step Deletion, list []byte) error {
 	return noteDeleted(c.table(c.tables.Settings), deletedByRule+step.StreamPrefix, types, step.To)
 }
 
+// forgetDeletedTypes deletes the rows below the journal's first position. A search from there fails without them.
+func (c *applier) forgetDeletedTypes(first event.Position) error {
+	var keys [][]byte
+	it := c.tx.Scan(c.tables.Settings, []byte(deletedKeys), rows.PrefixEnd(deletedKeys), false)
+	for it.Next() {
+		if len(it.Value()) == 8 && rows.Uint64(it.Value()) < uint64(first) {
+			keys = append(keys, bytes.Clone(it.Key()))
+		}
+	}
+	it.Close()
+	for _, key := range keys {
+		c.table(c.tables.Settings).Delete(key)
+	}
+	return it.Err()
+}
+
 // typesOfSteps returns the list for noteRuled. It lowers the Through of a rule that has too much to read.
 func (v *View) typesOfSteps(due []Rule) (list []byte, _ error) {
 	if v.Feature < feature.NarrowRunHolds {
 		return nil, nil
 	}
 	for i := range due {
-		types, err := v.typesOfStep(&due[i])
+		types, err := v.typesOfStep(&due[i], len(due))
 		if err != nil {
 			return nil, fmt.Errorf("find the types that a rule deletes: %w", err)
 		}
@@ -108,7 +124,7 @@ func (v *View) typesOfSteps(due []Rule) (list []byte, _ error) {
 	return list, nil
 }
 
-func (v *View) typesOfStep(rule *Rule) (LastOfTypes, error) {
+func (v *View) typesOfStep(rule *Rule, shares int) (LastOfTypes, error) {
 	since, err := v.LastBeforeNarrowHolds()
 	q := rule.deletion(0).Query()
 	if q.From = max(v.journal.Begin(q), since+1); err != nil || q.From > q.To {
@@ -119,7 +135,7 @@ func (v *View) typesOfStep(rule *Rule) (LastOfTypes, error) {
 	defer r.Close()
 	for ; r.Next(); events++ {
 		record := r.Record()
-		if events == maxStepEvents || size >= maxStepBytes || len(types) == maxStepTypes {
+		if events == maxStepEvents/shares || size >= maxStepBytes/shares || len(types) == maxStepTypes/shares {
 			rule.Through = record.Position - 1
 			break
 		}

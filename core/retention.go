@@ -45,6 +45,9 @@ func (c *applier) retain(first event.Position, losses []byte) error {
 	if err := c.forgetRules(first); err != nil {
 		return err
 	}
+	if err := c.forgetDeletedTypes(first); err != nil {
+		return err
+	}
 	return c.tellLosses(deleted, losses)
 }
 

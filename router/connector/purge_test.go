@@ -5,7 +5,10 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // purge purges a stream up to its event at a position, and returns how many events links lose.
@@ -56,6 +59,28 @@ func TestAPurgeOfCopiedEventsIsAGapOnlyAfterARestore(t *testing.T) {
 		time.Sleep(time.Minute)
 		if gaps := to.gaps(); len(gaps) != 1 {
 			t.Errorf("after the restore the gaps are %v, want one", gaps)
+		}
+	})
+}
+
+// The data of deleted runs and of owners is purged by position.
+func TestALinkHoldsSingleEventsAndHearsOfTheirPurge(t *testing.T) {
+	eachWay(t, holdFor(time.Hour), func(t *testing.T, w *world, from, to *cluster, _ func() *edriv1.LinkFlow) {
+		w.cutLines(w.cluster("hub"))
+		waiting := from.put("order", 3)
+		v := from.View()
+		second := core.SingleEvents([]event.Position{2})
+		if losses := must(v.Losses(second)); len(losses) != 1 || losses[0].Events != 1 || !must(v.Holds(losses[0], from.Now())) {
+			t.Errorf("the losses are %+v, want one event that the link holds", losses)
+		}
+		body := must(v.AppendLosses(wire.AppendUint(nil, 1, 2), second))
+		v.Close()
+		from.apply(core.InternalCommit(ops.PurgeAnswers, body, 0))
+		w.cut.Store(false)
+		time.Sleep(time.Minute)
+		to.has("order", waiting[:1], waiting[2:])
+		if gaps := to.gaps(); len(gaps) != 1 {
+			t.Errorf("the gaps are %v, want one", gaps)
 		}
 	})
 }

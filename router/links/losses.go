@@ -20,9 +20,6 @@ import (
 // losses implements core.StateMachine.Losses. It lists the links that may still need events that are about to be
 // deleted.
 func losses(s *core.Search) (list []core.Loss, _ error) {
-	if s.Only != nil {
-		return nil, nil // no link copies requests or their outcomes
-	}
 	all, err := All(s.View)
 	if err != nil {
 		return nil, err

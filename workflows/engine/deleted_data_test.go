@@ -99,6 +99,23 @@ func (p *plant) endAndDelete(id string) {
 	p.Must(deleteRun(id, 0))
 }
 
+// deleteLargeRun leaves more output than fits into one commit.
+func (p *plant) deleteLargeRun() {
+	p.Helper()
+	p.begin(&edriv1.StartRun{Id: "large", Type: "order"})
+	for i := range core.MaxPurgeList/100 + 1 {
+		var parts []*edriv1.Op
+		for j := range 100 {
+			e := runoutput.Data{Origin: runoutput.Origin{History: []runoutput.Range{{1, 1}}}, Try: fmt.Sprint(i, "-", j)}.Part()
+			parts = append(parts, appendEvent("output/large", cloudEvent(e.ID, e.Type, "", string(e.Data))))
+		}
+		if r := p.Do(parts...); r.Error != nil {
+			p.Fatalf("append output: %v", r.Error)
+		}
+	}
+	p.endAndDelete("large")
+}
+
 func TestADeletedRunTakesOnlyItsOwnDataAlong(t *testing.T) {
 	t.Parallel()
 	p, now := setupNewCluster(t)
@@ -171,6 +188,90 @@ func TestEachRunOfAChainTakesItsDataAndEarlierLateOutputAlong(t *testing.T) {
 	equal(t, "output", p.left("output/o-1"), "")
 }
 
+func TestLateOutputIsPurgedInEveryOrderOfDeletions(t *testing.T) {
+	t.Parallel()
+	// a and b delete the first and the second run, w writes output of the first, and s sweeps.
+	for _, order := range []string{"wasbs", "wbsas", "wabs", "wbas", "bwas", "bswas", "abws", "aswbs"} {
+		p, _ := setupNewCluster(t)
+		numbers := map[rune]uint64{}
+		for _, name := range "ab" {
+			numbers[name] = p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+			p.Must(terminateRun("o-1", ""))
+		}
+		for _, step := range order {
+			switch step {
+			case 'w':
+				p.output("o-1", 1, "late")
+			case 's':
+				p.sweep()
+				if _, lives := numbers['a']; lives && order[0] == 'w' {
+					equal(t, order+": output of a run that exists", p.left("output/o-1"), "1")
+				}
+			default:
+				p.Must(deleteRun("o-1", numbers[step]))
+				delete(numbers, step)
+			}
+		}
+		equal(t, order+": output", p.left("output/o-1"), "")
+	}
+}
+
+func TestRetentionKeepsTheHistoryOfADeletedRunUntilTheSweep(t *testing.T) {
+	t.Parallel()
+	o := setupHolds(t, core.FeatureLevel)
+	o.Apply(core.SetRuleCommit(core.Rule{StreamPrefix: "run/", Age: time.Second}, 0))
+	o.answer(o.ask("o-1", 1), "o-1/1")
+	o.other("a")
+	o.endAndDelete("o-1")
+	equal(t, "holders", o.stepRules(), "o-1")
+	o.Apply(core.RetainCommit(o.Core.Meta().Mark.Last, 0))
+	equal(t, "history", o.left("run/o-1"), "1 2 3")
+	equal(t, "events of another rule", o.left("s"), "")
+	o.sweep()
+	equal(t, "requests and responses", o.left("questions")+o.left("answers"), "")
+	equal(t, "holders after the sweep", o.stepRules(), "")
+}
+
+func TestAPurgeOfTheHistoryBeforeTheSweepTakesTheRequestsAlong(t *testing.T) {
+	t.Parallel()
+	p, _ := setupNewCluster(t)
+	for _, id := range []string{"o-1", "o-2"} {
+		p.begin(&edriv1.StartRun{Id: id, Type: "order"})
+		p.answer(p.ask(id, 1), id+"/1")
+		p.endAndDelete(id)
+	}
+	v := p.Core.View()
+	dependents, err := v.Dependents("run/o-1", v.Mark.Last)
+	v.Close()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, o := range dependents {
+		p.Enqueue(o.Op, o.Body, func(*event.Error) {})
+	}
+	equal(t, "requests and responses", p.left("questions")+","+p.left("answers"), "2,2")
+	p.sweep()
+	equal(t, "after the sweep", p.left("run/o-1")+p.left("questions"), "")
+}
+
+func TestAHeldBatchDoesNotEndTheRound(t *testing.T) {
+	t.Parallel()
+	p, _ := setupNewCluster(t)
+	p.Must(&edriv1.Op{Op: &edriv1.Op_CreateSubscription{CreateSubscription: &edriv1.CreateSubscription{
+		Name: "slow", Start: &edriv1.Start{Start: &edriv1.Start_First{First: true}}, Config: &edriv1.SubscriptionConfig{Stream: "output/large"},
+	}}})
+	p.deleteLargeRun()
+	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	p.endAndDelete("o-1")
+	var sweep retention.Sweep
+	for more, err := true, error(nil); more; {
+		if more, err = sweepOnce(t.Context(), p, &sweep); err != nil {
+			t.Fatal(err)
+		}
+	}
+	equal(t, "the held and the free history", p.left("run/large")+","+p.left("run/o-1"), "1 2,")
+}
+
 func TestManyDeletedRunsShareACommitAndALargeOneTakesSeveral(t *testing.T) {
 	t.Parallel()
 	p, _ := setupNewCluster(t)
@@ -180,18 +281,7 @@ func TestManyDeletedRunsShareACommitAndALargeOneTakesSeveral(t *testing.T) {
 	}
 	equal(t, "commits for 200 runs", p.sweep(), 1)
 
-	p.begin(&edriv1.StartRun{Id: "large", Type: "order"})
-	for i := range core.MaxPurgeList/100 + 1 {
-		var parts []*edriv1.Op
-		for j := range 100 {
-			e := runoutput.Data{Origin: runoutput.Origin{History: []runoutput.Range{{1, 1}}}, Try: fmt.Sprint(i, "-", j)}.Part()
-			parts = append(parts, appendEvent("output/large", cloudEvent(e.ID, e.Type, "", string(e.Data))))
-		}
-		if r := p.Do(parts...); r.Error != nil {
-			t.Fatal(r.Error)
-		}
-	}
-	p.endAndDelete("large")
+	p.deleteLargeRun()
 	equal(t, "commits for a large run", p.sweep(), 2)
 	p.Reopen()
 	equal(t, "events", p.left("run/large")+p.left("output/large")+p.left("run/o-199"), "")

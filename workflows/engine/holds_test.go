@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/log"
 )
 
 // setupHolds returns a scene with the open run o-1, which has waited for nothing, and a rule on the stream "s".
@@ -107,6 +109,38 @@ func TestALaterWaitFailsOnlyIfARuleHasDeletedItsType(t *testing.T) {
 			o.looks()
 			equal(t, "the run has", o.got(), test.want)
 		})
+	}
+}
+
+func TestRulesShareTheLimitOfTypesAndRetentionForgetsThem(t *testing.T) {
+	t.Parallel()
+	o := setupHolds(t, core.FeatureLevel)
+	o.endAndDelete("o-1")
+	o.sweep()
+	o.Apply(core.SetRuleCommit(core.Rule{StreamPrefix: "t", Age: time.Second}, 0))
+	for _, stream := range []string{"s", "t"} {
+		for i := range 23 {
+			var some []*edriv1.Op
+			for j := range 87 {
+				some = append(some, appendEvent(stream, cloudEvent(fmt.Sprint(stream, i, "-", j), fmt.Sprint("type", i*87+j+1), "", "")))
+			}
+			if r := o.Do(some...); r.Error != nil {
+				t.Fatal(r.Error)
+			}
+		}
+	}
+	o.stepRules()
+	equal(t, "events after a step", o.left("s")+","+o.left("t"), "2001,2001")
+	o.stepRules()
+	o.Apply(core.RetainCommit(o.Core.Meta().Mark.Last, 0))
+	v := o.Core.View()
+	defer v.Close()
+	for typ, want := range map[string]bool{"type2000": false, "type2001": true, "edri.workflow.terminated": false} {
+		d, err := v.DeletedOfType(typ, log.Query{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		equal(t, typ+" is remembered", d.Ruled+d.Purged != 0, want)
 	}
 }
 

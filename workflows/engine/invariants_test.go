@@ -442,7 +442,7 @@ func (c *census) waits() {
 	}
 }
 
-// pins checks that each run's history is pinned from its first event, and nothing else but backlogs.
+// pins checks that each run's history is pinned from its first event, and nothing else but backlogs and due families.
 func (c *census) pins() {
 	c.Helper()
 	want := map[string]bool{}
@@ -457,6 +457,13 @@ func (c *census) pins() {
 		}
 		if b.Held != 0 && r.Status == rows.StatusRunning {
 			want[fmt.Sprintf("%d %x", b.Held, waits.BacklogKey(r))] = true
+		}
+	}
+	for key, row := range c.rows {
+		if key[0] == rows.KindDeleted && key[1] == 1 {
+			r := wire.ReadRow(row)
+			r.Version(rows.Version)
+			want[fmt.Sprintf("%d %x%x", rows.LastNumber([]byte(key)), key[:1], r.Text())] = true
 		}
 	}
 	for pin, err := range c.view.Pins(rows.Table, core.Pin{}, math.MaxUint64) {

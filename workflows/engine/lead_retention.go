@@ -61,7 +61,7 @@ func sweepOnce(ctx context.Context, node Node, sweep *retention.Sweep) (more boo
 	body, more, err := sweep.Next(v, node.Now())
 	v.Close()
 	if body == nil || err != nil {
-		return false, err
+		return more && err == nil, err
 	}
 	answer := make(chan *event.Error, 1)
 	node.Enqueue(ops.PurgeRunData, body, func(err *event.Error) { answer <- err })

@@ -167,8 +167,10 @@ func (fg forgetter) forget(r *rows.Run) error {
 	fg.tx.Delete(rows.NumberKey(rows.KindOutcome, r.Number))
 	fg.tx.Delete(rows.NumberKey(rows.KindRun, r.Number))
 	fg.tx.Unpin(r.Pin, rows.NumberKey(rows.KindRun, r.Number))
-	if err := retention.LeaveData(fg.tx, r); err != nil {
-		return err
+	if fg.expired == nil { // a cluster for tests has no sweep
+		if err := retention.LeaveData(fg.tx, r); err != nil {
+			return err
+		}
 	}
 	fg.tx.Note(note.Forgotten{Number: r.Number, Type: string(r.Type), Was: r.Counted})
 	r.Dirty = false

@@ -20,7 +20,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{
 		Name: rows.Table, Ops: m.table(),
 		Reacts: waits.Reacts, Appended: m.appended, CheckPurge: retention.CheckPurge,
-		Needs: retention.PinNeeds, NeedsTogether: retention.WaitsNeed, Owner: retention.PinOwner,
+		Needs: retention.PinNeeds, NeedsTogether: retention.WaitsNeed, Owner: retention.PinOwner, Dependents: retention.Dependents,
 		Leftovers: retention.Leftovers, Losses: retention.Losses, Unreached: queues.Unreached,
 	}
 }

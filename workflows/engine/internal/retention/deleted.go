@@ -30,6 +30,9 @@ func familyKey(state byte, first event.Position) []byte {
 	return binary.BigEndian.AppendUint64([]byte{rows.KindDeleted, state}, uint64(first))
 }
 
+// duePin names the pin of a due family. It keeps the history, which alone leads to the requests and responses.
+func duePin(id string) []byte { return append([]byte{rows.KindDeleted}, id...) }
+
 // family is the row of deleted runs whose histories begin with the same event. The stored layout is:
 //
 //	version | text id | uvarint through | uvarints: from, to | …
@@ -56,6 +59,17 @@ func parseFamily(key, row []byte) (family, error) {
 		f.history = append(f.history, run.Range{From: event.Revision(r.Uvarint()), To: event.Revision(r.Uvarint())})
 	}
 	return f, r.Done(rows.ErrCorrupt, "deleted run")
+}
+
+// readDue returns the due family whose history begins at a position, or nil.
+func readDue(get func(key []byte) ([]byte, error), first event.Position) (*family, error) {
+	key := familyKey(familyDue, first)
+	row, err := get(key)
+	if row == nil || err != nil {
+		return nil, err
+	}
+	f, err := parseFamily(key, row)
+	return &f, err
 }
 
 // LeaveData hands the data of a deleted run to the leader's sweep, unless the cluster keeps it. Call it after removing
@@ -88,8 +102,8 @@ func LeaveData(tx *core.Tx, r *rows.Run) error {
 		}
 	}
 	lives, err := tx.IsPinned(r.Pin, []byte{rows.KindRun})
-	if !lives {
-		key = familyKey(familyDue, r.Pin)
+	if !lives && err == nil {
+		key, err = familyKey(familyDue, r.Pin), tx.Pin(r.Pin, duePin(f.id))
 	}
 	tx.Put(key, f.row())
 	return err
@@ -132,7 +146,14 @@ func DecodePurge(b []byte) (o Purge, _ error) {
 // operation does no harm.
 func ApplyPurge(tx *core.Tx, o Purge) ([]byte, error) {
 	for _, first := range o.done {
-		tx.Delete(familyKey(familyDue, event.Position(first)))
+		f, err := readDue(tx.Get, event.Position(first))
+		if err != nil {
+			return nil, err
+		}
+		if f != nil {
+			tx.Unpin(f.first, duePin(f.id))
+			tx.Delete(familyKey(familyDue, f.first))
+		}
 	}
 	if err := tx.NotePurged(o.types); err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // DeletedRunData returns the positions of all that can still be read of the deleted runs with an id, up to the start of
@@ -43,12 +44,12 @@ type dataSearch struct {
 	related                          core.Related
 	types                            core.LastOfTypes
 	open                             map[uint64]event.Position // the requests without a response, by sequence number
-	next                             event.Position            // of the first history event after the family's, or 0
+	end                              event.Position            // later history events belong to other runs
 }
 
 func newDataSearch(v *core.View, f family, maxOutput int) *dataSearch {
 	return &dataSearch{
-		family: f, view: v, journal: v.Journal().WithPurged(), maxOutput: maxOutput,
+		family: f, view: v, journal: v.Journal().WithPurged(), maxOutput: maxOutput, end: f.through,
 		types: core.LastOfTypes{}, open: map[uint64]event.Position{},
 	}
 }
@@ -62,21 +63,36 @@ func (s *dataSearch) all() ([]event.Position, error) {
 	if err := s.searchOutput(); err != nil {
 		return nil, err
 	}
-	s.related.Unanswered = append(s.related.Unanswered, slices.Sorted(maps.Values(s.open))...)
-	dependents, err := s.view.DependentsOf(s.related)
-	if err != nil {
+	first, err := s.dependents()
+	if s.partial {
+		return slices.Concat(first, s.output), err
+	}
+	return slices.Concat(first, s.output, s.responses, s.requests, s.own), err
+}
+
+// foundByHistory is like all, without the history and the output.
+func (s *dataSearch) foundByHistory() ([]event.Position, error) {
+	if err := s.searchHistory(); err != nil {
 		return nil, err
 	}
-	var first []event.Position
-	for _, p := range dependents {
-		if err := s.takeAt(&first, p, nil); err != nil {
+	s.related.Events = slices.DeleteFunc(s.related.Events, func(p event.Position) bool {
+		_, own := slices.BinarySearch(s.own, p) // the purge of the stream finds their dependents
+		return own
+	})
+	first, err := s.dependents()
+	return slices.Concat(first, s.responses, s.requests), err
+}
+
+// dependents returns what other machines have for the events found so far.
+func (s *dataSearch) dependents() (list []event.Position, _ error) {
+	s.related.Unanswered = append(s.related.Unanswered, slices.Sorted(maps.Values(s.open))...)
+	found, err := s.view.DependentsOf(s.related)
+	for _, p := range found {
+		if err := s.takeAt(&list, p, nil); err != nil {
 			return nil, err
 		}
 	}
-	if s.partial {
-		return slices.Concat(first, s.output), nil
-	}
-	return slices.Concat(first, s.output, s.responses, s.requests, s.own), nil
+	return list, err
 }
 
 // take notes an event, and adds it to a list unless it is deleted already.
@@ -100,8 +116,8 @@ func (s *dataSearch) takeAt(list *[]event.Position, p event.Position, accepts fu
 	return err
 }
 
-// each calls f with the records of a stream's query, from the family's first event on, until f returns false.
-func (s *dataSearch) each(q log.Query, f func(*log.Record) (more bool, _ error)) error {
+// each calls f with the records of a stream's query, until f returns false.
+func (s *dataSearch) each(journal *log.View, q log.Query, f func(*log.Record) (more bool, _ error)) error {
 	switch head, err := s.view.Stream(q.Stream); event.CodeOf(err) {
 	case "":
 		q.To = min(q.To, head.Position) // which spares the search of all later files
@@ -110,10 +126,10 @@ func (s *dataSearch) each(q log.Query, f func(*log.Record) (more bool, _ error))
 	default:
 		return err
 	}
-	if q.From = max(s.first, s.journal.First()); q.From > q.To {
+	if q.From = max(q.From, journal.Begin(q)); q.From > q.To {
 		return nil
 	}
-	r := s.journal.Read(q)
+	r := journal.Read(q)
 	defer r.Close()
 	for r.Next() {
 		rec := r.Record()
@@ -133,9 +149,9 @@ func (s *dataSearch) searchHistory() error {
 	for _, h := range s.history {
 		last = max(last, h.To)
 	}
-	return s.each(log.Query{Stream: run.HistoryStream(s.id), To: s.through}, func(rec *log.Record) (bool, error) {
+	return s.each(s.journal, log.Query{Stream: run.HistoryStream(s.id), From: s.first, To: s.through}, func(rec *log.Record) (bool, error) {
 		if rec.Revision > last {
-			s.next = rec.Position
+			s.end = rec.Position - 1
 			return false, nil
 		}
 		if !s.has(rec.Revision) {
@@ -194,17 +210,18 @@ func (s *dataSearch) addRequest(sent *log.Record, h *event.Header) error {
 
 // searchOutput takes the output of the family's steps. Users may append other events to the same stream.
 //
-// The search ends where the id's next run begins, so that a long chain of runs does not read its whole output for each
-// run. A step may write after that. The search of the next run takes such late output.
+// The search ends at the id's next history that is not purged yet, so that a long chain of runs does not read its whole
+// output for each run. A step may write after that. The search of that next run takes such late output.
 func (s *dataSearch) searchOutput() error {
-	q := log.Query{Stream: run.OutputStream(s.id), Types: []string{runoutput.TypePart, runoutput.TypeDone}, To: s.through}
-	if s.next != 0 {
-		q.To = s.next
+	q := log.Query{Stream: run.OutputStream(s.id), Types: []string{runoutput.TypePart, runoutput.TypeDone}, From: s.first, To: s.view.Mark.Last}
+	err := s.each(s.view.Journal(), log.Query{Stream: run.HistoryStream(s.id), From: s.end + 1, To: q.To}, func(next *log.Record) (bool, error) {
+		q.To = next.Position
+		return false, nil
+	})
+	if err != nil {
+		return err
 	}
-	return s.each(q, func(rec *log.Record) (bool, error) {
-		if s.view.Journal().CheckShown(rec) != nil {
-			return true, nil
-		}
+	return s.each(s.view.Journal(), q, func(rec *log.Record) (bool, error) {
 		e, err := event.DecodeEvent(rec.Event)
 		if err != nil {
 			return false, err
@@ -223,7 +240,7 @@ func (s *dataSearch) searchOutput() error {
 	})
 }
 
-// isGone reports whether the history that begins at a revision is the family's, or is deleted.
+// isGone reports whether the history that begins at a revision is the family's, is deleted, or is due.
 func (s *dataSearch) isGone(start event.Revision) (bool, error) {
 	if s.has(start) {
 		return true, nil
@@ -232,6 +249,9 @@ func (s *dataSearch) isGone(start event.Revision) (bool, error) {
 	if p == 0 || err != nil {
 		return true, err
 	}
-	rec, err := s.view.Journal().Get(p)
-	return rec.Revision != start, err
+	if rec, err := s.view.Journal().Get(p); rec.Revision != start || err != nil {
+		return true, err
+	}
+	due, err := s.view.Get(rows.Table, familyKey(familyDue, p))
+	return due != nil, err
 }

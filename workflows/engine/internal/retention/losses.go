@@ -22,7 +22,7 @@ func Losses(s *core.Search) ([]core.Loss, error) {
 	if pin == nil || err != nil {
 		return nil, err
 	}
-	return appendLoss(nil, s, rows.LastNumber(pin), log.Query{From: from}, func(*log.Record) (bool, error) { return true, nil })
+	return appendLoss(nil, s, pin, log.Query{From: from}, func(*log.Record) (bool, error) { return true, nil })
 }
 
 // firstNeeded returns the position at which runs stop a deletion, and the name of the pin of the run that does.
@@ -62,7 +62,7 @@ func lostWaits(s *core.Search) (list []core.Loss, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		if list, err = appendLoss(list, s, wait.Number, query, selects); err != nil {
+		if list, err = appendLoss(list, s, rows.NumberKey(rows.KindRun, wait.Number), query, selects); err != nil {
 			return nil, err
 		}
 	}
@@ -70,11 +70,11 @@ func lostWaits(s *core.Search) (list []core.Loss, _ error) {
 }
 
 // appendLoss adds an entry to the list if the deletion would remove events that a run needs.
-func appendLoss(list []core.Loss, s *core.Search, number uint64, q log.Query, needs func(*log.Record) (bool, error)) (_ []core.Loss, err error) {
+func appendLoss(list []core.Loss, s *core.Search, pin []byte, q log.Query, needs func(*log.Record) (bool, error)) (_ []core.Loss, err error) {
 	var l core.Loss
 	if err := s.Count(&l, q, needs); err != nil || l.Events == 0 {
 		return list, err
 	}
-	l.Owner, err = PinOwner(s.View, core.Pin{Name: rows.NumberKey(rows.KindRun, number)})
+	l.Owner, err = PinOwner(s.View, core.Pin{Name: pin})
 	return append(list, l), err
 }

@@ -18,12 +18,19 @@ import (
 // PinNeeds tells retention where to stop, so that a run keeps the events that it needs. The pin is the position of the
 // first such event. PinNeeds implements core.StateMachine.Needs.
 //
-// A run needs its history. An open run also needs its output, and the events that it may wait for (WaitsNeed). If it
-// began before feature.NarrowRunHolds, it needs all events since its start. The cluster's limits stop at every pin.
+// A run needs its history, also between its deletion and the sweep. An open run also needs its output, and the events
+// that it may wait for (WaitsNeed). If it began before feature.NarrowRunHolds, it needs all events since its start. The
+// cluster's limits stop at every pin.
 //
 // A retention rule that affects the history stops at the pin. So a rule that is already past the pin is harmless.
 func PinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	backlog, passed := p.Name[0] == rows.KindBacklog, p.Position < q.From
+	if p.Name[0] == rows.KindDeleted {
+		if passed || !hasHistory(q, p.Name[1:]) {
+			return 0, nil
+		}
+		return p.Position, nil
+	}
 	output := v.Feature >= feature.NarrowRunHolds && overlap(q.StreamPrefix, runoutput.StreamPrefix) &&
 		(strings.HasPrefix(runoutput.TypePart, q.TypePrefix) || strings.HasPrefix(runoutput.TypeDone, q.TypePrefix))
 	if passed && !backlog && !output {
@@ -38,7 +45,6 @@ func PinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 		return 0, err
 	}
 	all := v.Feature < feature.NarrowRunHolds || r.Pin <= before || q.StreamPrefix == "" && q.TypePrefix == ""
-	history := strings.HasPrefix(run.HistoryStream(string(r.ID)), q.StreamPrefix) && overlap(q.TypePrefix, run.HistoryPrefix)
 	switch {
 	case backlog && all:
 		// This pin protects events from before the run's start, which the run may still read. The run needs the
@@ -46,12 +52,17 @@ func PinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 		return max(p.Position, q.From), nil
 	case backlog:
 		return 0, nil
-	case !passed && (history || all && r.Status == rows.StatusRunning):
+	case !passed && (hasHistory(q, r.ID) || all && r.Status == rows.StatusRunning):
 		return p.Position, nil
 	case output && r.Status == rows.StatusRunning:
 		return firstOutput(v, r, q)
 	}
 	return 0, nil
+}
+
+// hasHistory reports whether a rule's query may select history events of an id.
+func hasHistory(q log.Query, id []byte) bool {
+	return strings.HasPrefix(run.HistoryStream(string(id)), q.StreamPrefix) && overlap(q.TypePrefix, run.HistoryPrefix)
 }
 
 // firstOutput returns the first event of a query in the stream of a run's output, since the run's start.
@@ -100,6 +111,9 @@ func OldestHolder(v *core.View, at int64) (*rows.Run, error) {
 		if err != nil {
 			return nil, err
 		}
+		if p.Name[0] == rows.KindDeleted {
+			continue
+		}
 		if r, err := rows.ViewRun(v, rows.LastNumber(p.Name)); err != nil || r.Status == rows.StatusRunning {
 			return r, err
 		}
@@ -113,6 +127,9 @@ func overlap(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPr
 // PinOwner names the run that has set a pin. A pin keeps retention from deleting the events from some position on.
 // PinOwner implements core.StateMachine.Owner.
 func PinOwner(v *core.View, p core.Pin) (core.Owner, error) {
+	if id := string(p.Name[1:]); p.Name[0] == rows.KindDeleted {
+		return core.Owner{Kind: "run", Name: id, Read: core.Right{Verb: core.Read, Object: core.Streams, Name: run.HistoryStream(id)}}, nil
+	}
 	r, err := rows.ViewRun(v, rows.LastNumber(p.Name))
 	if err != nil {
 		return core.Owner{}, err

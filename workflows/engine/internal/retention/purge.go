@@ -2,10 +2,13 @@ package retention
 
 import (
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -27,6 +30,38 @@ func CheckPurge(v *core.View, stream string, before event.Revision) error {
 		}
 	}
 	return nil
+}
+
+// Dependents implements core.StateMachine.Dependents. If a history is purged before the sweep, its requests and
+// responses go first, because nothing else leads to them.
+func Dependents(v *core.View, stream string, through event.Position) (list []core.Leftover, _ error) {
+	if !strings.HasPrefix(stream, event.RunStreamPrefix) {
+		return nil, nil
+	}
+	r := v.Journal().Read(log.Query{Stream: stream, To: through})
+	defer r.Close()
+	for r.Next() {
+		f, err := readDue(func(key []byte) ([]byte, error) { return v.Get(rows.Table, key) }, r.Record().Position)
+		if err != nil {
+			return nil, err
+		}
+		if f == nil {
+			continue
+		}
+		s := newDataSearch(v, *f, 0)
+		positions, err := s.foundByHistory()
+		if err != nil {
+			return nil, err
+		}
+		for some := range slices.Chunk(positions, core.MaxPurgeList) {
+			o, _, err := planBatch(v, []batched{{positions: some, types: s.types}})
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, core.Leftover{Op: ops.PurgeRunData, Body: o.encode(), Purges: some})
+		}
+	}
+	return list, r.Err()
 }
 
 // runsOf yields the known runs with an id, newest first. It stops after the first error.
