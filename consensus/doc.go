@@ -35,7 +35,7 @@
 //
 // The parts writes, members, repair and archiving are no packages, because they work with released types such as Caller,
 // Done, Introduction, BackupRequest and ArchiveConfig. Node embeds these four, so their exported methods are public.
-// node_delegates.go has the public methods of the other parts. Calls that need several parts, such as Status, are in node*.go.
+// inner_parts.go has the public methods of the other parts. Calls that need several parts, such as Status, are in node*.go.
 //
 // A start makes every check before it cuts or deletes anything (internal/files/open.go).
 //
