@@ -1,6 +1,9 @@
 package server
 
 import (
+	"context"
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -8,8 +11,10 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core/access"
+	"github.com/edri-io/edri/core/blobs"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/blob"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -137,5 +142,109 @@ func TestARunThatEndsByItselfDoesNotBlockAnErasure(t *testing.T) {
 	receipt, err := owner.Erase(g.ctx, client.TerminateOpenRuns)
 	if err != nil || receipt.Counts.Runs != children+1 {
 		t.Errorf("got %+v, %v", receipt, err)
+	}
+}
+
+// converter runs a workflow whose child always has the id convert-1, and continues as new once. The returned function
+// waits for a run with the given input, and returns the child's first run.
+func (g *gate) converter() func(id, input string) client.RunID {
+	child := workflows.Define("child", 1, func(_ workflows.Context, in string) (string, error) {
+		if rest, found := strings.CutPrefix(in, "first "); found {
+			return "", workflows.ContinueAsNew(rest)
+		}
+		return in, nil
+	})
+	parent := workflows.Define("parent", 1, func(ctx workflows.Context, in string) (string, error) {
+		return child.RunChild(ctx, "first "+in, workflows.ChildOptions{ID: "convert-1", Reuse: "always"})
+	})
+	g.workAs(access.Admin, parent, child)
+	return func(id, input string) client.RunID {
+		must[string](g.T)(g.startFlow(parent, id, input).Result(g.ctx))
+		last := must[client.Run](g.T)(g.admin.Run(g.ctx, client.RunID{ID: "convert-1"}, client.Linearizable))
+		return client.RunID{ID: "convert-1", Number: last.First}
+	}
+}
+
+func TestAnErasureTakesOnlyTheOwnersHistoriesOfAReusedChildID(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	must[client.Retention](t)(g.admin.SetRetention(g.ctx, client.RetentionChange{KeepRunHistory: new(true)}))
+	convert := g.converter()
+	histories := func() (text string) {
+		for _, e := range g.read(access.Admin, client.Query{Stream: "run/convert-1"}) {
+			text += fmt.Sprintln(e.ID, string(e.Data))
+		}
+		return text
+	}
+	// Both owners have a deleted run and an existing one.
+	g.fine(g.admin.DeleteRun(g.ctx, convert("customer/b", "blue")))
+	want := histories()
+	g.fine(g.admin.DeleteRun(g.ctx, convert("customer/a", "red")))
+	both := histories()
+	convert("customer/c", "green")
+	want += strings.TrimPrefix(histories(), both)
+
+	must[client.OwnerErasure](t)(g.admin.Owner("customer/a").Erase(g.ctx, client.RefuseOpenRuns))
+	if got := histories(); got != want || !strings.Contains(got, "first blue") {
+		t.Errorf("the histories are\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestAnErasureTakesUploadsAndTheLateBlobsOfAChild(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	convert, store, uploads := g.converter(), blobs.Store{Node: g.Node()}, 0
+	abandon := func(name string) {
+		uploads++
+		u := blob.Upload{Name: name, Key: fmt.Sprintf("%016d", uploads)}
+		must[*blob.Info](t)(store.Begin(g.ctx, u, blob.Options{}))
+		g.fine(store.Write(g.ctx, u, 0, []byte("part")))
+	}
+	var ids []string
+	for _, owner := range []string{"customer/b", "customer/a", "customer/c"} {
+		convert(owner, "")
+		ids = append(ids, must[client.Blob](t)(g.admin.PutBlob(g.ctx, "convert-1", strings.NewReader(owner), client.BlobOptions{})).ID)
+		abandon("convert-1")
+	}
+	for range 200 { // more than ten rounds would delete, with one operation each
+		abandon("customer/a/scan")
+	}
+	for _, owner := range []string{"customer/a", "customer/c"} {
+		must[client.OwnerErasure](t)(g.admin.Owner(owner).Erase(g.ctx, client.RefuseOpenRuns))
+	}
+	g.wantBlob(g.admin, ids[0], []byte("customer/b"))
+	if u := must[client.BlobUsage](t)(g.admin.BlobUsage(g.ctx)); u.Blobs != 1 || u.Uploads != 1 {
+		t.Errorf("got %+v, want only the blob and the upload of customer/b", u)
+	}
+}
+
+func TestAReceiptNamesTheResponseToARequestThatARuleHasDeleted(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	g.answer(g.admin, 1, func(context.Context, article) (price, error) { return price{3}, nil })
+	owner := g.admin.Owner("customer/c-3")
+	g.shows("true", func() (string, error) {
+		_, err := client.Call(g.ctx, g.admin, askPrice, article{"tea"}, client.RequestOptions{Stream: owner.Name + "/asks"})
+		return strconv.FormatBool(err == nil), err
+	})
+	must[[]client.RetentionRule](t)(g.admin.SetRetentionRule(g.ctx, client.RetentionRule{StreamPrefix: "customer/", Age: time.Second}))
+	g.shows("0", func() (string, error) {
+		report, err := owner.Show(g.ctx)
+		return fmt.Sprint(report.Counts.Events), err
+	})
+	g.fine(g.admin.WaitErased(g.ctx, must[event.Position](t)(g.admin.Erase(g.ctx)), nil))
+
+	shown := must[client.OwnerReport](t)(owner.Show(g.ctx))
+	receipt := must[client.OwnerErasure](t)(owner.Erase(g.ctx, client.RefuseOpenRuns))
+	responses := g.read(access.Admin, client.Query{TypePrefix: "price.asked.response"})
+	if len(responses) != 1 {
+		t.Fatalf("%d responses are left, want 1", len(responses))
+	}
+	want := client.Unreached{Kind: "responses", Name: responses[0].Position.String(), Count: 1}
+	if !slices.Contains(shown.Unreached, want) || !slices.Contains(receipt.Unreached, want) {
+		t.Errorf("the dry run has %+v, and the receipt %+v; want %+v", shown.Unreached, receipt.Unreached, want)
 	}
 }

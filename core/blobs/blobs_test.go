@@ -53,8 +53,7 @@ func setup(t *testing.T) *node {
 		Ops: []core.Row{
 			core.Op(freeRunID, "free", text, nil, func(tx *core.Tx, id string) ([]byte, error) { return nil, m.RunIDFreed(tx, id) }),
 			core.Op(deleteUnder, "delete", text, nil, func(tx *core.Tx, prefix string) ([]byte, error) {
-				_, err := m.DeleteUnder(tx, prefix, 10)
-				return nil, err
+				return nil, m.DeleteUnder(tx, prefix, 10)
 			}),
 		},
 		Reacts:   func(*core.Tx) (bool, error) { return true, nil },

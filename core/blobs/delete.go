@@ -47,24 +47,22 @@ func (m *Machine) delete(tx *core.Tx, e *entry) error {
 	return nil
 }
 
-// DeleteUnder deletes up to limit blobs, and up to limit uploads, whose ids begin with the prefix. It returns the number
-// of blobs. It cannot be rolled back, so call it only from a timer, or from an operation that is alone in its commit
-// and cannot fail afterwards.
-func (m *Machine) DeleteUnder(tx *core.Tx, prefix string, limit int) (blobs int, err error) {
+// DeleteUnder deletes up to limit blobs, and up to limit uploads, whose ids begin with the prefix. It cannot be rolled
+// back, so call it only from a timer, or from an operation that is alone in its commit and cannot fail afterwards.
+func (m *Machine) DeleteUnder(tx *core.Tx, prefix string, limit int) error {
 	tx = tx.In(name)
 	for _, kind := range []string{kindUpload, kindBlob} {
 		keys, err := keysUnder(tx, kind+prefix, "", limit)
 		if err != nil {
-			return 0, err
+			return err
 		}
 		for _, key := range keys {
 			if err := m.deleteKey(tx, key); err != nil {
-				return 0, err
+				return err
 			}
 		}
-		blobs = len(keys)
 	}
-	return blobs, nil
+	return nil
 }
 
 // RunIDFreed deletes the blobs that live as long as the runs with an id. It only sets a timer, so it can be rolled back.

@@ -3,6 +3,7 @@ package blobs
 import (
 	"cmp"
 	"fmt"
+	"math"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -61,14 +62,31 @@ func List(v *core.View, prefix, after string, limit int) (list []blob.Info, more
 	return list, len(keys) > limit, nil
 }
 
-// HasUnder reports whether the id of a blob or of an upload begins with the prefix.
-func HasUnder(v *core.View, prefix string) (bool, error) {
+// Item is a blob or an upload.
+type Item struct {
+	ID       string // of an upload: its name, a slash and its key
+	IsUpload bool
+	Size     int64
+	Stamp    int64          // of the last write
+	Began    event.Position // the next free position when the upload began
+}
+
+// EachUnder passes on the blobs and uploads whose ids begin with the prefix.
+func EachUnder(v *core.View, prefix string, take func(Item)) error {
 	for _, kind := range []string{kindBlob, kindUpload} {
-		if keys, err := keysUnder(viewTable{v}, kind+prefix, "", 1); len(keys) > 0 || err != nil {
-			return err == nil, err
+		keys, err := keysUnder(viewTable{v}, kind+prefix, "", math.MaxInt)
+		if err != nil {
+			return err
+		}
+		for _, key := range keys {
+			e, err := readEntry(viewTable{v}, key)
+			if err != nil {
+				return err
+			}
+			take(Item{ID: e.id(), IsUpload: !e.isBlob(), Size: e.size, Stamp: e.stamp, Began: e.floor})
 		}
 	}
-	return false, nil
+	return nil
 }
 
 // UsageOf returns the quota and its use.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -44,8 +45,6 @@ type Erasure struct {
 	Counts    Counts         `json:"counts"`
 	Position  event.Position `json:"position,omitempty"`
 	Unreached []Unreached    `json:"unreached,omitempty"`
-	// Deleting has the ids outside the prefix whose runs may be deleted already, but not their histories.
-	Deleting []string `json:"deleting,omitempty"`
 
 	// Audited is the position of the erasure's last audit event.
 	Audited  event.Position `json:"-"`
@@ -113,7 +112,7 @@ func Plan(v *core.View, request Erasure, needs func(...core.Right) error) (*Eras
 	}
 	if latest != nil && latest.Phase != PhaseDone {
 		e.join(latest.Scope)
-		e.Started, e.Counts, e.Deleting = latest.Started, latest.Counts, latest.Deleting
+		e.Started, e.Counts, e.Unreached = latest.Started, latest.Counts, latest.Unreached
 	}
 	if err := e.Check(); err != nil {
 		return nil, err
@@ -139,8 +138,34 @@ func (e *Erasure) checkOpenRuns(found *Found) error {
 // neverReached are the kinds of places about which the cluster knows nothing.
 var neverReached = []string{"backups", "exports", "quarantine", "logs", "shared", "names"}
 
-// UnreachedPlaces returns the places that may keep an owner's data if its erasure ends now.
-func UnreachedPlaces(v *core.View, now int64) (list []Unreached, _ error) {
+// Unfound adds to a list what a purge of the owner's streams would name: the requests whose responses are not found, and
+// the responses whose requests are deleted. Call it before the streams are purged.
+func (s *Scope) Unfound(v *core.View, list []Unreached) ([]Unreached, error) {
+	purges := []core.Deletion{{StreamPrefix: s.Owner + "/"}, {Stream: s.Owner}}
+	for _, name := range sortedSet(slices.Clone(s.Streams)) {
+		if !s.owns(name) {
+			purges = append(purges, core.Deletion{Stream: name})
+		}
+	}
+	for _, purge := range purges {
+		purge.By, purge.To = core.ByPurge, v.Mark.Last
+		places, err := v.Unreached(&purge)
+		if err != nil {
+			return nil, err
+		}
+		for _, u := range places {
+			isListed := slices.ContainsFunc(list, func(o Unreached) bool { return o.Kind == u.Kind && o.Name == u.Name })
+			if !isListed && (u.Kind == "requests" || u.Kind == "responses") {
+				list = append(list, Unreached{Kind: u.Kind, Name: u.Name, Count: u.Count})
+			}
+		}
+	}
+	return list, nil
+}
+
+// UnreachedPlaces returns the places that may keep an owner's data if its erasure ends now. They include the result of
+// Scope.Unfound.
+func UnreachedPlaces(v *core.View, now int64, unfound []Unreached) (list []Unreached, _ error) {
 	until, err := v.ArchiveKeepsUntil(now)
 	if err != nil {
 		return nil, err
@@ -148,6 +173,7 @@ func UnreachedPlaces(v *core.View, now int64) (list []Unreached, _ error) {
 	if until != 0 {
 		list = append(list, Unreached{Kind: "archive", Until: time.Unix(0, until).UTC()})
 	}
+	list = append(list, unfound...)
 	places, err := v.Unreached(nil)
 	for _, u := range places {
 		if u.Kind != "delayed" { // the erasure cancels those of the owner

@@ -10,7 +10,6 @@ import (
 	"github.com/edri-io/edri/core/blobs"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/blob"
 	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/managers/kv"
@@ -50,8 +49,8 @@ type Found struct {
 	schedules []string
 	delayed   []eventID
 	keys      map[string]bool // by BUCKET/KEY; true if the state has the key or its history
-	hasBlobs  bool            // the prefix has blobs or unfinished uploads
-	runBlobs  []string        // the ids of the blobs that runs outside the prefix have stored
+	ownBlobs  int             // the number of blobs and unfinished uploads under the prefix
+	runBlobs  []blobs.Item    // those of the runs outside the prefix
 
 	streams   []core.StreamHead // also those without events
 	histories map[string]bool   // by the ids of runs; false if the history is hidden already, but may lead to requests
@@ -107,11 +106,11 @@ func (f *Found) Rights() []core.Right {
 	for _, name := range slices.Sorted(maps.Keys(f.keys)) {
 		add(core.Write, core.Keys, name, "a key")
 	}
-	if f.hasBlobs {
+	if f.ownBlobs > 0 {
 		add(core.Write, core.Blobs, f.scope.Owner+"/*", "the blobs")
 	}
-	for _, id := range f.runBlobs {
-		add(core.Write, core.Blobs, id, "a blob")
+	for _, b := range f.runBlobs {
+		add(core.Write, core.Blobs, b.ID, "a blob")
 	}
 	for _, name := range f.schedules {
 		add(core.Define, core.Schedules, name, "a schedule")
@@ -119,7 +118,7 @@ func (f *Found) Rights() []core.Right {
 	return rights
 }
 
-func (f *Found) isEmpty() bool { return f.Counts == Counts{} && !f.hasBlobs }
+func (f *Found) isEmpty() bool { return f.Counts == Counts{} && f.ownBlobs == 0 }
 
 func (f *Found) findRuns(v *core.View) (err error) {
 	f.runs, err = engine.Family(v, f.scope.owns, f.scope.Origins)
@@ -133,49 +132,73 @@ func (f *Found) findRuns(v *core.View) (err error) {
 	return err
 }
 
-// findBlobs also finds the blobs of runs outside the prefix. A step names a blob after its run by default. An earlier run
-// with the same id may have had another owner, so only the blobs from the run's own time count.
-func (f *Found) findBlobs(v *core.View) (err error) {
-	if f.hasBlobs, err = blobs.HasUnder(v, f.scope.Owner+"/"); err != nil {
-		return err
-	}
-	count := func(b blob.Info) {
-		f.Counts.Blobs++
-		f.Counts.BlobBytes += uint64(b.Size)
-	}
-	if err := eachBlob(v, f.scope.Owner, count); err != nil {
-		return err
-	}
-	for _, r := range f.runs {
-		if f.scope.owns(r.ID) {
-			continue
+// findBlobs also finds the blobs of runs outside the prefix. A step names a blob after its run by default. Another run
+// with the same id may have another owner, so it counts during which run an upload began.
+func (f *Found) findBlobs(v *core.View) error {
+	count := func(b blobs.Item) {
+		if !b.IsUpload {
+			f.Counts.Blobs++
+			f.Counts.BlobBytes += uint64(b.Size)
 		}
-		err := eachBlob(v, r.ID, func(b blob.Info) {
-			created := b.Created.UnixNano()
-			if name, _, _ := strings.CutLast(b.ID, "/"); name == r.ID && created >= r.Started && (r.Ended == 0 || created <= r.Ended) {
-				f.runBlobs = append(f.runBlobs, b.ID)
-				count(b)
+	}
+	if err := blobs.EachUnder(v, f.scope.Owner+"/", func(b blobs.Item) { f.ownBlobs++; count(b) }); err != nil {
+		return err
+	}
+	for id, runs := range f.outsideRuns() {
+		var named []blobs.Item
+		err := blobs.EachUnder(v, id+"/", func(b blobs.Item) {
+			if name, _, _ := strings.CutLast(b.ID, "/"); name == id {
+				named = append(named, b)
 			}
 		})
 		if err != nil {
 			return err
 		}
+		for _, r := range runs {
+			if len(named) == 0 {
+				break
+			}
+			from, to, err := timeOf(v, r)
+			if err != nil {
+				return err
+			}
+			named = slices.DeleteFunc(named, func(b blobs.Item) bool {
+				if b.Began <= from || b.Began > to || b.Stamp < r.Started { // a retry has the first position of the original
+					return false
+				}
+				f.runBlobs = append(f.runBlobs, b)
+				count(b)
+				return true
+			})
+		}
 	}
 	return nil
 }
 
-// eachBlob passes on the blobs with a name, and those with names below it.
-func eachBlob(v *core.View, name string, take func(blob.Info)) error {
-	for after := ""; ; {
-		page, more, err := blobs.List(v, name+"/", after, 1000)
-		for _, b := range page {
-			take(b)
-			after = b.ID
-		}
-		if err != nil || !more {
-			return err
+// outsideRuns returns the runs outside the prefix, by their ids.
+func (f *Found) outsideRuns() map[string][]engine.Run {
+	runs := map[string][]engine.Run{}
+	for _, r := range f.runs {
+		if !f.scope.owns(r.ID) {
+			runs[r.ID] = append(runs[r.ID], r)
 		}
 	}
+	return runs
+}
+
+// timeOf returns the positions between which a run had its id. A step may outlast its run, so that time ends only with
+// the start of the next run. If that start is deleted, it ends with the run's last event.
+func timeOf(v *core.View, r engine.Run) (from, to event.Position, _ error) {
+	last := r.History[len(r.History)-1]
+	head, err := v.Stream(event.RunStreamPrefix + r.ID)
+	if event.CodeOf(err) == event.CodeNotFound || err == nil && head.Revision == last.To {
+		return last.Since, math.MaxInt64, nil
+	}
+	if err != nil {
+		return 0, 0, err
+	}
+	to, err = v.Journal().Find(head.Name, last.To+1, head.Position)
+	return last.Since, to, err
 }
 
 func (f *Found) findSchedules(v *core.View) error {

@@ -1,6 +1,7 @@
 package owners
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"time"
@@ -52,6 +53,7 @@ type progress struct {
 	next     time.Time       // the earliest time of the next step
 	rounds   int             // how often the data was deleted
 	canceled map[uint64]bool // the numbers of runs
+	waiting  int64           // since when the erasure waits for the disks, or 0
 }
 
 // Lead works on the open erasures until ctx ends.
@@ -97,7 +99,7 @@ func (l Leader) try(ctx context.Context, e *Erasure, p *progress) {
 	began, rounds := time.Now(), p.rounds
 	err := l.Node.Await(ctx, true, 0)
 	if err == nil && e.Phase == PhaseDisks {
-		err = l.eraseDisks(ctx, e)
+		err = l.eraseDisks(ctx, e, p)
 	} else if err == nil {
 		err = l.deleteData(ctx, e, p, needs)
 	}
@@ -127,7 +129,10 @@ func (l Leader) try(ctx context.Context, e *Erasure, p *progress) {
 func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs func(...core.Right) error) error {
 	v := l.Node.View()
 	found, err := Find(v, &e.Scope)
-	last := v.Mark.Last
+	unfound, last := e.Unreached, v.Mark.Last
+	if err == nil && p.rounds == 0 && found.Counts.OpenRuns == 0 {
+		unfound, err = e.Unfound(v, unfound)
+	}
 	v.Close()
 	if err != nil {
 		return err
@@ -137,13 +142,13 @@ func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs f
 	}
 	// One round is needed even if nothing is found: responses may outlast the events that lead to them.
 	if found.isEmpty() && p.rounds > 0 {
-		e.Phase, e.Position, e.Deleting, e.Blocked = PhaseDisks, last, nil, ""
+		e.Phase, e.Position, e.Blocked = PhaseDisks, last, ""
 		return e.save(ctx, l.Node)
 	}
 	if err := e.checkOpenRuns(found); err != nil {
 		return err
 	}
-	if err := l.record(ctx, e, found); err != nil {
+	if err := l.record(ctx, e, found, unfound); err != nil {
 		return err
 	}
 	d := deleter{l.Node, found}
@@ -153,13 +158,7 @@ func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs f
 	if found.Counts.OpenRuns > 0 {
 		return d.endRuns(ctx, e.OpenRuns, p.canceled)
 	}
-	if err := d.deleteBlobs(ctx); err != nil {
-		return err
-	}
-	if err := d.deleteRuns(ctx, e); err != nil {
-		return err
-	}
-	for _, step := range []func(context.Context) error{d.deleteKeys, d.purgeStreams} {
+	for _, step := range []func(context.Context) error{d.deleteBlobs, d.deleteRuns, d.deleteKeys, d.purgeStreams} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -171,21 +170,21 @@ func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs f
 	return nil
 }
 
-// record saves the phase and the counts, before the counted data is deleted.
-func (l Leader) record(ctx context.Context, e *Erasure, found *Found) error {
+// record saves the phase, the counts and the unfound responses, before the data is deleted.
+func (l Leader) record(ctx context.Context, e *Erasure, found *Found, unfound []Unreached) error {
 	phase, counts := PhaseData, e.Counts.atLeast(found.Counts)
 	if found.Counts.OpenRuns > 0 {
 		phase = PhaseRuns
 	}
-	if phase == e.Phase && counts == e.Counts {
+	if phase == e.Phase && counts == e.Counts && len(unfound) == len(e.Unreached) {
 		return nil
 	}
-	e.Phase, e.Counts = phase, counts
+	e.Phase, e.Counts, e.Unreached = phase, counts, unfound
 	return e.save(ctx, l.Node)
 }
 
 // eraseDisks takes a step in the phase "disks". Any erasure of the disks that began after e.Position will do.
-func (l Leader) eraseDisks(ctx context.Context, e *Erasure) error {
+func (l Leader) eraseDisks(ctx context.Context, e *Erasure, p *progress) error {
 	finished, err := l.Erased()
 	if err != nil {
 		return err
@@ -193,31 +192,20 @@ func (l Leader) eraseDisks(ctx context.Context, e *Erasure) error {
 	now := l.Node.Now()
 	if finished > e.Position {
 		v := l.Node.View()
-		unreached, err := UnreachedPlaces(v, now)
+		unreached, err := UnreachedPlaces(v, now, e.Unreached)
 		v.Close()
 		if err != nil {
 			return err
 		}
 		return e.finish(ctx, l.Node, now, unreached)
 	}
-	latest, stamp, err := l.latestOfDisks()
-	if err != nil || latest > e.Position || finished < latest && now-stamp < int64(shareFor) {
+	v := l.Node.View()
+	latest, err := v.Erasure()
+	v.Close()
+	p.waiting = cmp.Or(p.waiting, now)
+	if err != nil || latest.Position > e.Position || finished < latest.Position && now-p.waiting < int64(shareFor) {
 		return err
 	}
 	_, err = l.Node.Erase(ctx)
 	return err
-}
-
-// latestOfDisks returns the latest erasure of the disks. Its stamp is 0 if retention has deleted its event.
-func (l Leader) latestOfDisks() (position event.Position, stamp int64, _ error) {
-	v := l.Node.View()
-	defer v.Close()
-	latest, err := v.Erasure()
-	if err != nil || latest.Position == 0 {
-		return 0, 0, err
-	}
-	if record, err := v.Journal().Get(latest.Position); err == nil {
-		stamp = record.Stamp
-	}
-	return latest.Position, stamp, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/blobs"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/blob"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/log"
@@ -20,7 +21,7 @@ import (
 const (
 	// proposedAtOnce limits the operations that wait for their commits.
 	proposedAtOnce = 32
-	// namesAtOnce limits the streams in one operation, and the ids in Erasure.Deleting.
+	// namesAtOnce limits the streams in one operation.
 	namesAtOnce = 1000
 	// endReason stands in the history of a run that an erasure has ended.
 	endReason = "its owner is being erased"
@@ -89,19 +90,22 @@ func (d deleter) endRuns(ctx context.Context, how string, asked map[uint64]bool)
 	return nil
 }
 
-// deleteBlobs comes before deleteRuns, because some blobs are found through their runs.
 func (d deleter) deleteBlobs(ctx context.Context) error {
-	for _, id := range d.found.runBlobs {
-		if err := (blobs.Store{Node: d.node}).Delete(ctx, id); err != nil {
+	store := blobs.Store{Node: d.node}
+	for _, b := range d.found.runBlobs {
+		var err error
+		if name, key, _ := strings.CutLast(b.ID, "/"); b.IsUpload {
+			err = store.Abort(ctx, blob.Upload{Name: name, Key: key})
+		} else {
+			err = store.Delete(ctx, b.ID)
+		}
+		if err != nil {
 			return err
 		}
 	}
-	if !d.found.hasBlobs {
-		return nil
-	}
 	prefix := d.found.scope.Owner + "/"
 	// Blobs that are stored meanwhile are left to the next round.
-	for range d.found.Counts.Blobs/blobsAtOnce + 1 {
+	for range (d.found.ownBlobs + blobsAtOnce - 1) / blobsAtOnce {
 		if err := d.node.Propose(ctx, ops.PurgeOwnerEvents, purgeOp{blobs: prefix}.encode()); err != nil {
 			return err
 		}
@@ -109,53 +113,41 @@ func (d deleter) deleteBlobs(ctx context.Context) error {
 	return nil
 }
 
-// deleteRuns deletes the runs and their data, the newest first. A run outside the prefix may be found only through its
-// parent, so the runs are deleted in that order, one after the other.
-func (d deleter) deleteRuns(ctx context.Context, e *Erasure) error {
-	if err := d.purgeRunData(ctx, e.Deleting); err != nil {
+// deleteRuns deletes the runs and their data. What is found only through a run goes before that run: the blobs and the
+// history of a run outside the prefix, and its children. So the runs are deleted one after the other, the newest first.
+func (d deleter) deleteRuns(ctx context.Context) error {
+	if len(d.found.runBlobs) > 0 {
+		return nil // an upload may have become a blob since the search, so the next round must look again
+	}
+	var positions []event.Position
+	collect := func(search func(*core.View) ([]event.Position, error)) error {
+		v := d.node.View()
+		defer v.Close()
+		some, err := search(v)
+		positions = append(positions, some...)
 		return err
 	}
-	newestFirst := slices.Clone(d.found.runs)
-	slices.Reverse(newestFirst)
-	for runs := range slices.Chunk(newestFirst, namesAtOnce) {
-		e.Deleting = nil
-		for _, r := range runs {
-			if !e.owns(r.ID) {
-				e.Deleting = append(e.Deleting, r.ID)
-			}
-		}
-		if err := e.save(ctx, d.node); err != nil {
-			return err
-		}
-		for _, r := range runs {
-			if err := proposeEach(ctx, d.node, ops.DeleteRun, []engine.Run{r}, runTarget); err != nil {
-				return err
-			}
-		}
-		if err := d.purgeRunData(ctx, e.Deleting); err != nil {
+	for _, runs := range d.found.outsideRuns() {
+		if err := collect(func(v *core.View) ([]event.Position, error) { return engine.EndedRunData(v, runs) }); err != nil {
 			return err
 		}
 	}
-	var ids []string
+	if err := d.purge(ctx, positions, nil); err != nil {
+		return err
+	}
+	for _, r := range slices.Backward(d.found.runs) {
+		if err := proposeEach(ctx, d.node, ops.DeleteRun, []engine.Run{r}, runTarget); err != nil {
+			return err
+		}
+	}
+	positions = nil
 	for id := range d.found.histories {
-		if e.owns(id) {
-			ids = append(ids, id)
+		if !d.found.scope.owns(id) {
+			continue
 		}
-	}
-	return d.purgeRunData(ctx, ids)
-}
-
-// purgeRunData purges the histories, output, requests and responses of the deleted runs with the given ids.
-func (d deleter) purgeRunData(ctx context.Context, ids []string) error {
-	var positions []event.Position
-	for _, id := range ids {
-		v := d.node.View()
-		some, err := engine.DeletedRunData(v, id)
-		v.Close()
-		if err != nil {
+		if err := collect(func(v *core.View) ([]event.Position, error) { return engine.DeletedRunData(v, id) }); err != nil {
 			return err
 		}
-		positions = append(positions, some...)
 	}
 	return d.purge(ctx, positions, nil)
 }

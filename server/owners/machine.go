@@ -168,7 +168,7 @@ func (m *Machine) purge(tx *core.Tx, o purgeOp) ([]byte, error) {
 		}
 	}
 	if o.blobs != "" {
-		if _, err := m.blobs.DeleteUnder(tx, o.blobs, blobsAtOnce); err != nil {
+		if err := m.blobs.DeleteUnder(tx, o.blobs, blobsAtOnce); err != nil {
 			return nil, err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/retention"
 )
 
@@ -26,6 +27,16 @@ const (
 // order given, so that the next search finds what an interrupted purge has left.
 func DeletedRunData(v *core.View, id string) ([]event.Position, error) {
 	return retention.DeletedRunData(v, id)
+}
+
+// EndedRunData is like DeletedRunData, for some ended runs with one id. It includes the deleted runs that they continue,
+// retry or reset, and no other run with the id.
+func EndedRunData(v *core.View, runs []Run) ([]event.Position, error) {
+	states := make([]run.Run, len(runs))
+	for i, r := range runs {
+		states[i] = r.Run
+	}
+	return retention.EndedRunData(v, states)
 }
 
 // LeadRetention purges the data of deleted runs, and raises the alarm about an open run that stops the cluster's

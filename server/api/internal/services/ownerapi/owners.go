@@ -77,7 +77,10 @@ func show(ctx context.Context, s *backend.Service, r *edriv1.ShowOwnerRequest) (
 	if err := auth.CallerOf(ctx).Needs(found.Rights()...); err != nil {
 		return nil, err
 	}
-	unreached, err := owners.UnreachedPlaces(v, s.Config.Node.Now())
+	unreached, err := scope.Unfound(v, nil)
+	if err == nil {
+		unreached, err = owners.UnreachedPlaces(v, s.Config.Node.Now(), unreached)
+	}
 	if err != nil {
 		return nil, apierror.TryAgainIfCompacted(err)
 	}
