@@ -220,6 +220,26 @@ func TestAnErasureTakesUploadsAndTheLateBlobsOfAChild(t *testing.T) {
 	}
 }
 
+func TestAnErasureTakesTheBlobOfADeletedChild(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	convert := g.converter()
+	var ids []string
+	for _, owner := range []string{"customer/a", "customer/b"} {
+		first := convert(owner+"/doc", "")
+		ids = append(ids, must[client.Blob](t)(g.admin.PutBlob(g.ctx, "convert-1", strings.NewReader(owner), client.BlobOptions{})).ID)
+		for _, run := range []client.RunID{first, {ID: "convert-1"}, {ID: owner + "/doc"}} {
+			g.fine(g.admin.DeleteRun(g.ctx, run))
+		}
+	}
+	receipt := must[client.OwnerErasure](t)(g.admin.Owner("customer/a").Erase(g.ctx, client.RefuseOpenRuns))
+	g.wantBlob(g.admin, ids[1], []byte("customer/b"))
+	if u := must[client.BlobUsage](t)(g.admin.BlobUsage(g.ctx)); u.Blobs != 1 || receipt.Counts.Blobs != 1 {
+		t.Errorf("%d blobs are left, and %d erased; want 1 and 1", u.Blobs, receipt.Counts.Blobs)
+	}
+}
+
 func TestAReceiptNamesTheResponseToARequestThatARuleHasDeleted(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

@@ -46,7 +46,10 @@ func setup(t *testing.T) *node {
 	t.Parallel()
 	n := &node{test: t, now: time.Hour, runs: map[string]bool{}}
 	table := timers.New()
-	m := blobs.New(table, func(_ *core.Tx, id string) (bool, error) { return n.runs[id], nil })
+	m := blobs.New(table, blobs.Runs{
+		Exists:    func(_ *core.Tx, id string) (bool, error) { return n.runs[id], nil },
+		Ancestors: func(*core.Tx, string) ([]string, error) { return nil, nil },
+	})
 	text := func(b []byte) (string, error) { return string(b), nil }
 	other := core.StateMachine{
 		Name: "other",

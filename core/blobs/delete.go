@@ -92,7 +92,7 @@ func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 
 func (m *Machine) deleteOfRun(tx *core.Tx, id string) error {
 	// A new run may have taken the id, and put the same blobs again.
-	if exists, err := m.hasRun(tx, id); exists || err != nil {
+	if exists, err := m.runs.Exists(tx, id); exists || err != nil {
 		return err
 	}
 	keys, err := keysUnder(tx, runPrefix(id), "", maxDeletedPerFire)

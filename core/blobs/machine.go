@@ -19,12 +19,20 @@ const name = "blobs"
 // Machine is the state machine of blobs.
 type Machine struct {
 	timers *timers.Table
-	hasRun func(tx *core.Tx, id string) (bool, error)
+	runs   Runs
 }
 
-// New returns the machine. The callback reports whether a workflow run has the given id.
-func New(t *timers.Table, hasRun func(tx *core.Tx, id string) (bool, error)) *Machine {
-	m := &Machine{timers: t, hasRun: hasRun}
+// Runs has the machine's questions to the workflow engine.
+type Runs struct {
+	// Exists reports whether a run has the id.
+	Exists func(tx *core.Tx, id string) (bool, error)
+	// Ancestors returns the ids of the runs above the child with the id.
+	Ancestors func(tx *core.Tx, id string) ([]string, error)
+}
+
+// New returns the machine.
+func New(t *timers.Table, runs Runs) *Machine {
+	m := &Machine{timers: t, runs: runs}
 	t.Register(m)
 	return m
 }

@@ -34,6 +34,9 @@ func (m *Machine) begin(tx *core.Tx, o *op) error {
 	if err := recount(tx, nil, e); err != nil {
 		return err
 	}
+	if e.ancestors, err = m.runs.Ancestors(tx, o.Name); err != nil {
+		return err
+	}
 	e.number, e.floor, e.stamp = tx.Incarnation(), tx.Position()+1, tx.Now()
 	m.saveUntil(tx, e, e.stamp+int64(maxIdle))
 	return changeAges(tx, func() { tx.Put(e.ageKey(), []byte(o.Name)) })
@@ -42,7 +45,7 @@ func (m *Machine) begin(tx *core.Tx, o *op) error {
 func (m *Machine) checkLifetime(tx *core.Tx, l lifetime) error {
 	switch {
 	case l.withRun != "":
-		exists, err := m.hasRun(tx, l.withRun)
+		exists, err := m.runs.Exists(tx, l.withRun)
 		if exists || err != nil {
 			return err
 		}
@@ -132,7 +135,8 @@ func (m *Machine) finish(tx *core.Tx, o *op) error {
 	}
 	m.timers.Cancel(tx, upload.timer)
 	tx.Delete([]byte(upload.key))
-	e := &entry{key: o.blobKey(), number: upload.number, floor: upload.floor, size: upload.size, stamp: tx.Now(), typ: upload.typ, lifetime: upload.lifetime}
+	e := &entry{key: o.blobKey(), number: upload.number, floor: upload.floor, size: upload.size, stamp: tx.Now(), typ: upload.typ, lifetime: upload.lifetime,
+		ancestors: upload.ancestors}
 	if e.ttl != 0 {
 		m.saveUntil(tx, e, e.stamp+int64(e.ttl))
 	} else {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/core/timers"
@@ -44,7 +45,9 @@ type entry struct {
 	stamp    int64          // when the blob was finished, or the upload was last written
 	typ      string
 	lifetime
-	timer timers.Timer // ends a blob's TTL, or an idle upload; zero if there is none
+	// ancestors are the runs above the child whose id is the blob's name. They tell the blob's owner after these runs are gone.
+	ancestors []string
+	timer     timers.Timer // ends a blob's TTL, or an idle upload; zero if there is none
 }
 
 // lifetime says when a blob is deleted. The zero value means: when a caller deletes it.
@@ -90,7 +93,8 @@ func (e *entry) info() blob.Info {
 
 func (e *entry) encode() []byte {
 	row := appendNumbers([]byte{rowVersion}, int64(e.number), int64(e.floor), e.size, e.reserved, e.stamp, int64(e.ttl), e.timer.Due, int64(e.timer.Number))
-	return wire.AppendText(wire.AppendText(row, e.typ), e.withRun)
+	row = wire.AppendText(wire.AppendText(row, e.typ), e.withRun)
+	return wire.AppendText(row, strings.Join(e.ancestors, "\n")) // no id has a control character
 }
 
 func appendNumbers(row []byte, numbers ...int64) []byte {
@@ -106,6 +110,10 @@ func readEntry(t table, key string) (*entry, error) {
 	if row == nil || err != nil {
 		return nil, err
 	}
+	return parseEntry(key, row)
+}
+
+func parseEntry(key string, row []byte) (*entry, error) {
 	r := wire.ReadRow(row)
 	r.Version(rowVersion)
 	e := &entry{key: key}
@@ -119,6 +127,9 @@ func readEntry(t table, key string) (*entry, error) {
 	e.timer.Number = r.Uvarint()
 	e.typ = string(r.Text())
 	e.withRun = string(r.Text())
+	if ancestors := r.Text(); len(ancestors) > 0 {
+		e.ancestors = strings.Split(string(ancestors), "\n")
+	}
 	return e, r.Done(store.ErrCorrupt, "row of a blob")
 }
 

@@ -3,7 +3,7 @@ package blobs
 import (
 	"cmp"
 	"fmt"
-	"math"
+	"iter"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -64,29 +64,32 @@ func List(v *core.View, prefix, after string, limit int) (list []blob.Info, more
 
 // Item is a blob or an upload.
 type Item struct {
-	ID       string // of an upload: its name, a slash and its key
-	IsUpload bool
-	Size     int64
-	Stamp    int64          // of the last write
-	Began    event.Position // the next free position when the upload began
+	ID        string // of an upload: its name, a slash and its key
+	IsUpload  bool
+	Size      int64
+	Stamp     int64          // of the last write
+	Began     event.Position // the next free position when the upload began
+	Ancestors []string       // the runs above the child whose id is the blob's name
 }
 
-// EachUnder passes on the blobs and uploads whose ids begin with the prefix.
-func EachUnder(v *core.View, prefix string, take func(Item)) error {
-	for _, kind := range []string{kindBlob, kindUpload} {
-		keys, err := keysUnder(viewTable{v}, kind+prefix, "", math.MaxInt)
-		if err != nil {
-			return err
-		}
-		for _, key := range keys {
-			e, err := readEntry(viewTable{v}, key)
-			if err != nil {
-				return err
+// All yields every blob and upload.
+func All(v *core.View) iter.Seq2[Item, error] {
+	return func(yield func(Item, error) bool) {
+		for _, kind := range []string{kindBlob, kindUpload} {
+			it := v.Scan(name, []byte(kind), []byte{kind[0] + 1}, false)
+			defer it.Close()
+			for it.Next() {
+				e, err := parseEntry(string(it.Key()), it.Value())
+				if !yield(Item{ID: e.id(), IsUpload: !e.isBlob(), Size: e.size, Stamp: e.stamp, Began: e.floor, Ancestors: e.ancestors}, err) {
+					return
+				}
 			}
-			take(Item{ID: e.id(), IsUpload: !e.isBlob(), Size: e.size, Stamp: e.stamp, Began: e.floor})
+			if err := it.Err(); err != nil {
+				yield(Item{}, err)
+				return
+			}
 		}
 	}
-	return nil
 }
 
 // UsageOf returns the quota and its use.

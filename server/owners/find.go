@@ -118,7 +118,7 @@ func (f *Found) Rights() []core.Right {
 	return rights
 }
 
-func (f *Found) isEmpty() bool { return f.Counts == Counts{} && f.ownBlobs == 0 }
+func (f *Found) isEmpty() bool { return f.Counts == Counts{} && f.ownBlobs+len(f.runBlobs) == 0 }
 
 func (f *Found) findRuns(v *core.View) (err error) {
 	f.runs, err = engine.Family(v, f.scope.owns, f.scope.Origins)
@@ -132,47 +132,44 @@ func (f *Found) findRuns(v *core.View) (err error) {
 	return err
 }
 
-// findBlobs also finds the blobs of runs outside the prefix. A step names a blob after its run by default. Another run
-// with the same id may have another owner, so it counts during which run an upload began.
+// findBlobs also finds the blobs of runs outside the prefix, since a step names a blob after its run by default. It reads
+// all rows of blobs, because such a run may be deleted.
 func (f *Found) findBlobs(v *core.View) error {
-	count := func(b blobs.Item) {
+	outside := f.outsideRuns()
+	for b, err := range blobs.All(v) {
+		if err != nil {
+			return err
+		}
+		name, _, _ := strings.CutLast(b.ID, "/")
+		ofRun, err := beganDuring(v, b, outside[name])
+		switch {
+		case err != nil:
+			return err
+		case f.scope.owns(name):
+			f.ownBlobs++
+		case ofRun || slices.ContainsFunc(b.Ancestors, f.scope.owns):
+			f.runBlobs = append(f.runBlobs, b)
+		default:
+			continue
+		}
 		if !b.IsUpload {
 			f.Counts.Blobs++
 			f.Counts.BlobBytes += uint64(b.Size)
 		}
 	}
-	if err := blobs.EachUnder(v, f.scope.Owner+"/", func(b blobs.Item) { f.ownBlobs++; count(b) }); err != nil {
-		return err
-	}
-	for id, runs := range f.outsideRuns() {
-		var named []blobs.Item
-		err := blobs.EachUnder(v, id+"/", func(b blobs.Item) {
-			if name, _, _ := strings.CutLast(b.ID, "/"); name == id {
-				named = append(named, b)
-			}
-		})
-		if err != nil {
-			return err
-		}
-		for _, r := range runs {
-			if len(named) == 0 {
-				break
-			}
-			from, to, err := timeOf(v, r)
-			if err != nil {
-				return err
-			}
-			named = slices.DeleteFunc(named, func(b blobs.Item) bool {
-				if b.Began <= from || b.Began > to || b.Stamp < r.Started { // a retry has the first position of the original
-					return false
-				}
-				f.runBlobs = append(f.runBlobs, b)
-				count(b)
-				return true
-			})
-		}
-	}
 	return nil
+}
+
+// beganDuring reports whether an upload began while one of the runs had its id. Another run with that id may have another owner.
+func beganDuring(v *core.View, b blobs.Item, runs []engine.Run) (bool, error) {
+	for _, r := range runs {
+		from, to, err := timeOf(v, r)
+		// A retry has the first position of the original, so its time counts too.
+		if err != nil || b.Began > from && b.Began <= to && b.Stamp >= r.Started {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // outsideRuns returns the runs outside the prefix, by their ids.
