@@ -93,8 +93,9 @@ func (d deleter) endRuns(ctx context.Context, how string, asked map[uint64]bool)
 func (d deleter) deleteBlobs(ctx context.Context) error {
 	store := blobs.Store{Node: d.node}
 	for _, b := range d.found.runBlobs {
+		name, key, _ := strings.CutLast(b.ID, "/")
 		var err error
-		if name, key, _ := strings.CutLast(b.ID, "/"); b.IsUpload {
+		if b.IsUpload {
 			err = store.Abort(ctx, blob.Upload{Name: name, Key: key})
 		} else {
 			err = store.Delete(ctx, b.ID)
