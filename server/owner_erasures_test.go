@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/core/blobs"
 	"github.com/edri-io/edri/event"
@@ -243,17 +244,27 @@ func TestAnErasureTakesTheBlobOfADeletedChild(t *testing.T) {
 func TestAReceiptNamesTheResponseToARequestThatARuleHasDeleted(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	g := newGate(t)
+	cfg := single(t)
+	g := newGateOf(t, cfg)
 	g.answer(g.admin, 1, func(context.Context, article) (price, error) { return price{3}, nil })
 	owner := g.admin.Owner("customer/c-3")
 	g.shows("true", func() (string, error) {
 		_, err := client.Call(g.ctx, g.admin, askPrice, article{"tea"}, client.RequestOptions{Stream: owner.Name + "/asks"})
 		return strconv.FormatBool(err == nil), err
 	})
+	// The router holds an answered request for an hour.
+	g.admin.Close()
+	g.fine(g.stop())
+	g.running = startWith(t, cfg, Options{Tune: func(c *consensus.Config) {
+		c.Clock = func() time.Time { return time.Now().Add(2 * time.Hour) }
+	}})
+	g.awaitReady(t)
+	g.admin = g.as(access.Admin)
+	owner = g.admin.Owner(owner.Name)
 	must[[]client.RetentionRule](t)(g.admin.SetRetentionRule(g.ctx, client.RetentionRule{StreamPrefix: "customer/", Age: time.Second}))
-	g.shows("0", func() (string, error) {
+	g.shows("0 <nil>", func() (string, error) {
 		report, err := owner.Show(g.ctx)
-		return fmt.Sprint(report.Counts.Events), err
+		return fmt.Sprint(report.Counts.Events, err), err
 	})
 	g.fine(g.admin.WaitErased(g.ctx, must[event.Position](t)(g.admin.Erase(g.ctx)), nil))
 
