@@ -127,7 +127,8 @@ func overlap(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPr
 // PinOwner names the run that has set a pin. A pin keeps retention from deleting the events from some position on.
 // PinOwner implements core.StateMachine.Owner.
 func PinOwner(v *core.View, p core.Pin) (core.Owner, error) {
-	if id := string(p.Name[1:]); p.Name[0] == rows.KindDeleted {
+	if p.Name[0] == rows.KindDeleted {
+		id := string(p.Name[1:])
 		return core.Owner{Kind: "run", Name: id, Read: core.Right{Verb: core.Read, Object: core.Streams, Name: run.HistoryStream(id)}}, nil
 	}
 	r, err := rows.ViewRun(v, rows.LastNumber(p.Name))
