@@ -3,6 +3,7 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHash, randomBytes } from "node:crypto";
+import { EventEmitter, once } from "node:events";
 import { createReadStream, mkdtempSync, openAsBlob, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,7 +23,20 @@ const shout = step("shout", (text, attempt) => {
 });
 const report = workflow("report", 1, async (ctx, size) => ctx.run(shout, await ctx.run(render, size)));
 
-const cluster = await testCluster({ workflows: [report], steps: [render, shout] });
+const news = new EventEmitter();
+const putLate = step("putLate", async (when, attempt) => {
+  async function* untilCanceled() {
+    yield Buffer.alloc(chunk);
+    news.emit("waits");
+    await once(attempt.signal, "abort");
+  }
+  const data = when === "before" ? await Array.fromAsync(untilCanceled()) : untilCanceled();
+  const put = attempt.putBlob(data, { signal: new AbortController().signal });
+  news.emit("put", await put.catch((error) => error));
+});
+const late = workflow("late", 1, (ctx, when) => ctx.run(putLate, when));
+
+const cluster = await testCluster({ workflows: [report, late], steps: [render, shout, putLate] });
 const { client } = cluster;
 const folder = mkdtempSync(join(tmpdir(), "blobs-"));
 after(() => cluster.close());
@@ -62,6 +76,17 @@ test("a step returns a blob, and the next step reads it", async () => {
   match(blob.id, /^customer\/c-3\/report\/[0-9a-f]{64}$/);
   equal(blob.type, "text/plain");
   ok(Buffer.alloc(4 << 20, "X").equals(await read(blob)));
+});
+
+test("a canceled attempt stores no blob, even with a signal of its own", async () => {
+  for (const when of ["before", "during"]) {
+    const [waits, put] = [once(news, "waits"), once(news, "put")];
+    const run = await client.start(late, when, { id: `late/${when}` });
+    await waits;
+    await client.terminate(run);
+    match(String((await put)[0]), /the attempt was interrupted/);
+    equal(await uploads(), 0);
+  }
 });
 
 test("a deleted or expired blob is not found", async () => {

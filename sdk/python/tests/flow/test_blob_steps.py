@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
+import queue
 import unittest
+from collections.abc import Iterator
+from contextlib import suppress
 
 import edri
 from edri import testing
@@ -29,6 +33,39 @@ async def report(size: int) -> edri.Blob:
     return loud
 
 
+news: queue.Queue[str] = queue.Queue()
+
+
+@app.step()
+def put_late(when: str) -> None:
+    def until_canceled() -> Iterator[bytes]:
+        yield bytes(256 << 10)
+        news.put("waits")
+        edri.attempt().canceled.wait(60)
+
+    try:
+        data = list(until_canceled()) if when == "before" else until_canceled()
+        news.put(edri.attempt().client.put_blob(data).id)
+    except asyncio.CancelledError:
+        news.put("canceled")
+
+
+@app.step()
+async def put_late_async() -> None:
+    with suppress(asyncio.CancelledError):
+        news.put("waits")
+        await asyncio.sleep(60)
+    try:
+        news.put((await app.client.put_blob(b"late")).id)
+    except asyncio.CancelledError:
+        news.put("canceled")
+
+
+@app.workflow()
+async def late(when: str) -> None:
+    await (put_late_async() if when == "async" else put_late(when))
+
+
 class BlobSteps(unittest.TestCase):
     def test_a_step_returns_a_blob_and_the_next_reads_it(self) -> None:
         with testing.Cluster(app) as cluster:
@@ -36,6 +73,16 @@ class BlobSteps(unittest.TestCase):
             self.assertRegex(blob.id, "^customer/c-3/report/[0-9a-f]{64}$")
             self.assertEqual((blob.size, blob.type), (4 << 20, "text/plain"))
             self.assertEqual(b"".join(cluster.client.read_blob(blob)), b"X" * (4 << 20))
+
+    def test_a_canceled_attempt_stores_no_blob(self) -> None:
+        with testing.Cluster(app) as cluster:
+            for when in ("before", "during", "async"):
+                with self.subTest(when):
+                    run = cluster.client.start(late, when, id=f"customer/c-3/{when}")
+                    self.assertEqual(news.get(timeout=60), "waits")
+                    cluster.client.terminate(run)
+                    self.assertEqual(news.get(timeout=60), "canceled")
+            self.assertEqual(cluster.client.show_owner("customer/c-3").counts.blobs, 0)
 
     def test_a_ttl_passes_on_virtual_time(self) -> None:
         with testing.Cluster(app) as cluster:

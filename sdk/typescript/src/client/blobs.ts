@@ -16,7 +16,10 @@ const maxPrehashedBytes = 16 << 20;
 export async function putBlob(transport: Transport, data: BlobData, options: BlobOptions): Promise<Blob> {
   const { name, type, ttlMs, withRun, signal } = options;
   const upload = { name, upload: uniqueId() };
-  const call = (procedure: string, request: Message) => transport.call(procedure, { ...upload, ...request }, { signal });
+  const call = (procedure: string, request: Message) => {
+    signal?.throwIfAborted();
+    return transport.call(procedure, { ...upload, ...request }, { signal });
+  };
   const chunks = chunksOf(data);
   try {
     // A stream of Node that fails before its first read, as for a missing file, would end the process.

@@ -182,7 +182,8 @@ export class Attempts {
         output.add(item);
       },
       putBlob: (data, options) => {
-        return this.client.putBlob(data, { ...options, name: options?.name ?? runId, signal: options?.signal ?? kept.controller.signal });
+        const signal = options?.signal ? AbortSignal.any([options.signal, kept.controller.signal]) : kept.controller.signal;
+        return this.client.putBlob(data, { ...options, name: options?.name ?? runId, signal });
       },
       heartbeat: (details?: unknown) => {
         kept.beat = details === undefined ? (kept.beat ?? "") : `,"details":${encodeDetails(details)}`;

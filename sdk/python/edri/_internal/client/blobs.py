@@ -8,6 +8,7 @@ import hashlib
 import inspect
 import os
 import secrets
+import threading
 from collections.abc import AsyncGenerator, AsyncIterable, Callable, Iterable, Mapping
 from contextlib import ExitStack, suppress
 from contextvars import ContextVar
@@ -31,6 +32,8 @@ _BYTES = (bytes, bytearray, memoryview)
 
 run_of_step: ContextVar[str] = ContextVar("edri.run_of_step", default="")
 """The id of the run whose step is executing."""
+step_canceled: ContextVar[threading.Event | None] = ContextVar("edri.step_canceled", default=None)
+"""The field canceled of that step's attempt."""
 
 
 class _Readable(Protocol):
@@ -59,6 +62,7 @@ class BlobCalls(Base):
         """Stores up to 1 GiB. The same name and bytes give the same blob, so a put that has failed can be repeated.
 
         data is bytes, a pathlib.Path, a binary file, or an iterable of bytes, which for AsyncClient may be async.
+        In a step whose attempt is canceled, the put stores nothing, and raises asyncio.CancelledError.
 
         name: The beginning of the blob's id. In a step, the default is the id of the run.
         type: The media type. The default is application/octet-stream.
@@ -106,6 +110,7 @@ class BlobCalls(Base):
         await self._transport.call("Blobs/Delete", {"id": _id_of(blob)})
 
     async def _upload(self, upload: Message, begin: Message, data: Any) -> Message:
+        _stop_if_canceled()
         existing: Message | None = (await self._transport.call("Blobs/Begin", begin)).get("blob")
         if existing:
             return existing
@@ -115,6 +120,7 @@ class BlobCalls(Base):
         chunks = _chunks(pieces)
         try:
             async for chunk in chunks:
+                _stop_if_canceled()
                 write = {**upload, "index": size // _CHUNK_BYTES, "data": base64.b64encode(chunk).decode()}
                 await self._transport.call("Blobs/Write", write)
                 digest.update(chunk)
@@ -122,6 +128,7 @@ class BlobCalls(Base):
         finally:
             await chunks.aclose()
             await pieces.aclose()
+        _stop_if_canceled()
         return await self._transport.call("Blobs/Finish", {**upload, "size": size, "sha256": digest.hexdigest()})
 
     async def _pieces(self, data: Any) -> AsyncGenerator[Any, None]:
@@ -153,6 +160,12 @@ class BlobCalls(Base):
         if isinstance(self._transport.io, Blocking):
             return function(*args)
         return await asyncio.to_thread(function, *args)
+
+
+def _stop_if_canceled() -> None:
+    """The run of a canceled attempt may be erased already, and then nothing would delete the blob."""
+    if (canceled := step_canceled.get()) and canceled.is_set():
+        raise asyncio.CancelledError
 
 
 async def _chunks(pieces: AsyncIterable[Any]) -> AsyncGenerator[bytearray, None]:

@@ -21,7 +21,7 @@ from ..._ops import Append, AppendLater, CancelLater, CheckStream, Delete, Put, 
 from ..._transport import logger
 from ..._values import Message
 from ..checks.options import checked
-from ..client.blobs import run_of_step
+from ..client.blobs import run_of_step, step_canceled
 from ..connection import traces
 from ..deliveries.effects import Reject, Retry, has_effects, retry_delay
 from ..deliveries.middleware import Middleware, Work, await_within, call_within
@@ -388,6 +388,7 @@ class Attempts(Part):
     def _call(self, begun: Attempt, step: Step[..., Any], arguments: Message | str) -> None:
         _current.set(begun)
         run_of_step.set(begun.run)
+        step_canceled.set(begun.canceled)
         set_scope(begun._scope)
         function = partial(step._call, arguments, begun._has_earlier_rules)
         try:
@@ -417,6 +418,7 @@ class Attempts(Part):
     async def _await(self, begun: Attempt, function: Callable[[], Any]) -> None:
         _current.set(begun)
         run_of_step.set(begun.run)
+        step_canceled.set(begun.canceled)
         set_scope(begun._scope)
         begun._task = asyncio.current_task()
         try:
