@@ -66,7 +66,7 @@ type Unreached struct {
 	//	backups     in backup files
 	//	exports     in exports, read models and the files of edri sql
 	//	quarantine  in damaged files that nodes have set aside
-	//	logs        in the logs of workers
+	//	logs        in the logs of nodes and of workers
 	//	shared      in streams, keys and runs with other names, and in later writes
 	//	names       in the names of the owner's streams, keys and runs
 	Kind string `json:"kind"`

@@ -91,7 +91,7 @@ func unreachedText(u client.Unreached) string {
 	case "quarantine":
 		return "not reached: the folder quarantine of a node that has repaired damaged files; delete its contents"
 	case "logs":
-		return "not reached: the logs of your workers"
+		return "not reached: the logs of the nodes and of your workers"
 	case "shared":
 		return "not reached: copies in streams, keys and runs with other names, and whatever is written later"
 	case "names":

@@ -64,7 +64,7 @@ func appendDeadLine(b []byte, d client.DeadLetter) []byte {
 		return append(b, "(you may not read the event)"...)
 	}
 	if d.Event == nil {
-		return append(b, "(the event is gone by retention)"...)
+		return append(b, "(the event is deleted)"...)
 	}
 	return fmt.Appendf(b, "%s  %s  %s  %s", explain.Printable(d.Event.Stream), explain.Printable(d.Event.Type), explain.Printable(d.Event.ID), explain.Preview(d.Event.Data))
 }
