@@ -23,11 +23,12 @@ func (s *Server) leadOwners(ctx context.Context, n *consensus.Node) error {
 		return nil
 	}
 	return owners.Leader{
-		Node:    n,
-		Erased:  func() (event.Position, error) { return erasedByAll(n) },
-		As:      s.actAs,
-		Blocked: func(blocked []*owners.Erasure) { raiseOwnerAlarms(n, blocked) },
-		Logger:  s.logger,
+		Node:           n,
+		Erased:         func() (event.Position, error) { return erasedByAll(n) },
+		HandlesDeleted: s.machines.Router.HandlesDeleted,
+		As:             s.actAs,
+		Blocked:        func(blocked []*owners.Erasure) { raiseOwnerAlarms(n, blocked) },
+		Logger:         s.logger,
 	}.Lead(ctx)
 }
 

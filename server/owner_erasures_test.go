@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/blob"
+	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -63,7 +64,9 @@ func TestAMissingRightRefusesOrBlocksTheErasureOfAnOwner(t *testing.T) {
 
 	// The erasure waits for the canceled run, which has no worker. Meanwhile its starter loses a right.
 	g.grant("eraser", all...)
-	must[client.OwnerErasure](t)(owner.StartErasure(g.ctx, client.CancelOpenRuns))
+	if e := must[client.OwnerErasure](t)(owner.StartErasure(g.ctx, client.CancelOpenRuns)); e.Counts.OpenRuns != 1 {
+		t.Errorf("the first answer has %d open runs, want 1", e.Counts.OpenRuns)
+	}
 	g.grant("eraser", all[:2]...)
 	if _, err := owner.WaitErased(g.ctx, nil); event.CodeOf(err) != event.CodeCheckFailed || !strings.Contains(err.Error(), "token/ann lacks the right") {
 		t.Fatalf("got %v, want a blocked erasure", err)
@@ -277,5 +280,76 @@ func TestAReceiptNamesTheResponseToARequestThatARuleHasDeleted(t *testing.T) {
 	want := client.Unreached{Kind: "responses", Name: responses[0].Position.String(), Count: 1}
 	if !slices.Contains(shown.Unreached, want) || !slices.Contains(receipt.Unreached, want) {
 		t.Errorf("the dry run has %+v, and the receipt %+v; want %+v", shown.Unreached, receipt.Unreached, want)
+	}
+}
+
+func TestAnErasureWaitsOnlyForTheHandlersThatHaveItsEvents(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	owner := g.admin.Owner("customer/c-3")
+	began, release := make(chan struct{}, 1), make(chan struct{})
+	m := must[*managers.Manager](t)(managers.New("slow", managers.Config{}))
+	managers.Handle(m, "signed.up", func(ctx context.Context, _ managers.Delivery) (managers.Effects, error) {
+		began <- struct{}{}
+		select {
+		case <-release:
+		case <-ctx.Done():
+		}
+		return managers.Emit(owner.Name+"/mail", "mail.sent", 1), nil
+	})
+	g.background(func(ctx context.Context) error { return m.Run(ctx, g.admin) })
+	// In this subscription, the event is pending after a failed attempt, and no member is left.
+	failing := must[*managers.Manager](t)(managers.New("failing", managers.Config{}))
+	failingCtx, stop := context.WithCancel(g.ctx)
+	defer stop()
+	managers.Handle(failing, "signed.up", func(context.Context, managers.Delivery) (managers.Effects, error) {
+		stop()
+		return managers.Effects{}, context.DeadlineExceeded
+	})
+	g.background(func(context.Context) error { _ = failing.Run(failingCtx, g.admin); return nil })
+	for _, name := range []string{"slow", "failing"} {
+		await(g.ctx, t, "a member", func() bool {
+			s, err := g.admin.Subscription(g.ctx, name, client.Linearizable)
+			return err == nil && s.Members == 1
+		})
+	}
+	g.put(owner.Name, "signed.up", "1")
+	<-began
+	<-failingCtx.Done()
+
+	events := func() (string, error) {
+		report, err := owner.Show(g.ctx)
+		return fmt.Sprint(report.Counts.Events), err
+	}
+	must[client.OwnerErasure](t)(owner.StartErasure(g.ctx, client.RefuseOpenRuns))
+	g.shows("0", events)
+	// This takes longer than a step of the owner's erasure.
+	g.fine(g.admin.WaitErased(g.ctx, must[event.Position](t)(g.admin.Erase(g.ctx)), nil))
+	if e := must[client.OwnerErasure](t)(owner.Erasure(g.ctx)); e.Phase != "data" {
+		t.Errorf("the phase is %s while the handler works, want data", e.Phase)
+	}
+	close(release)
+	receipt := must[client.OwnerErasure](t)(owner.WaitErased(g.ctx, nil))
+	g.shows("0", events)
+	if mail := must[client.Stream](t)(g.admin.Stream(g.ctx, owner.Name+"/mail", client.ReadOptions{})); mail.Position > receipt.Position {
+		t.Errorf("the handler has written at %d, after the receipt's position %d", mail.Position, receipt.Position)
+	}
+}
+
+func TestAnErasureTakesWhatIsWrittenWhileItWaitsForTheDisks(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	owner := g.admin.Owner("customer/c-3")
+	for isInTime := false; !isInTime; {
+		must[client.OwnerErasure](t)(owner.StartErasure(g.ctx, client.RefuseOpenRuns))
+		await(g.ctx, t, "the phase disks", func() bool { return must[client.OwnerErasure](t)(owner.Erasure(g.ctx)).Position != 0 })
+		g.put(owner.Name, "signed.up", "1")
+		isInTime = len(must[client.OwnerErasure](t)(owner.Erasure(g.ctx)).WaitingFor) > 0
+	}
+	must[client.OwnerErasure](t)(owner.WaitErased(g.ctx, nil))
+	if events := g.read(access.Admin, client.Query{Stream: owner.Name}); len(events) != 0 {
+		t.Errorf("the erasure is done, and has left %d events", len(events))
 	}
 }

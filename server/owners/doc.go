@@ -4,8 +4,8 @@
 // progress of each erasure. The leader does the work, with the ordinary operations of the other machines (lead.go).
 //
 //	runs ──▶ data ──▶ disks ──▶ done
-//	  ▲        │
-//	  └────────┘ a run was started meanwhile
+//	  ▲       │ ▲       │
+//	  └───────┘ └───────┘ a run was started, or data was written meanwhile
 //
 // Each step begins with a search of the state and the journal (find.go), and deletes what it has found (lead_delete.go).
 // So a new leader needs no cursor. Data by which other data is found is deleted last: a request after its response, and a

@@ -124,6 +124,7 @@ func Plan(v *core.View, request Erasure, needs func(...core.Right) error) (*Eras
 	if err := needs(found.Rights()...); err != nil {
 		return nil, err
 	}
+	e.Counts = e.Counts.atLeast(found.Counts) // so the first answer already says that runs are open
 	return e, e.checkOpenRuns(found)
 }
 

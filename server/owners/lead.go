@@ -21,6 +21,9 @@ const (
 	blockedPause = 2 * time.Second
 	// maxRounds is how often an owner's data is deleted before the erasure reports that somebody keeps writing.
 	maxRounds = 10
+	// handlersFor is how long an erasure waits for handlers, before it reports that it is blocked. A handler that erases
+	// the owner of its own event would otherwise wait for itself.
+	handlersFor = time.Minute
 	// shareFor is how long owners wait for an unfinished erasure of the disks, before they start the next one anyway.
 	// They share that next one, since each makes all nodes rewrite files.
 	shareFor = time.Hour
@@ -40,6 +43,8 @@ type Leader struct {
 	Node Node
 	// Erased returns the position of the last erasure of the disks that all members have finished.
 	Erased func() (event.Position, error)
+	// HandlesDeleted reports whether a handler may still commit the effects of a deleted event at or below a position.
+	HandlesDeleted func(event.Position) (bool, error)
 	// As returns a context in which commits name a principal, and the check of that principal's current rights.
 	As func(ctx context.Context, principal string) (_ context.Context, needs func(...core.Right) error)
 	// Blocked receives the erasures that need a person, after each step.
@@ -52,6 +57,8 @@ type progress struct {
 	revision uint64          // of the row after the last step; a request has changed any other
 	next     time.Time       // the earliest time of the next step
 	rounds   int             // how often the data was deleted
+	deleted  event.Position  // the end of the journal after the last round
+	heldUp   int64           // since when the erasure waits for handlers, or 0
 	canceled map[uint64]bool // the numbers of runs
 	waiting  int64           // since when the erasure waits for the disks, or 0
 }
@@ -127,6 +134,9 @@ func (l Leader) try(ctx context.Context, e *Erasure, p *progress) {
 
 // deleteData takes a step in the phases "runs" and "data".
 func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs func(...core.Right) error) error {
+	if waits, err := l.waitsForHandlers(e, p); waits || err != nil {
+		return err
+	}
 	v := l.Node.View()
 	found, err := Find(v, &e.Scope)
 	unfound, last := e.Unreached, v.Mark.Last
@@ -163,11 +173,33 @@ func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs f
 			return err
 		}
 	}
-	p.rounds++
+	v = l.Node.View()
+	p.rounds, p.deleted = p.rounds+1, v.Mark.Last
+	v.Close()
 	if p.rounds > maxRounds {
 		return event.Errorf(event.CodeCheckFailed, "owner %s keeps getting new data; stop the programs that write it", e.Owner)
 	}
 	return nil
+}
+
+// waitsForHandlers reports whether a handler still has a purged event. Call it before a search, so that the search finds
+// the effects of the handlers that have ended. A purged event has no stream any more, so those of other owners count too.
+func (l Leader) waitsForHandlers(e *Erasure, p *progress) (bool, error) {
+	to := max(p.deleted, e.Position)
+	if to == 0 {
+		return false, nil
+	}
+	waits, err := l.HandlesDeleted(to)
+	if !waits {
+		p.heldUp = 0
+		return false, err
+	}
+	now := l.Node.Now()
+	p.heldUp = cmp.Or(p.heldUp, now)
+	if now-p.heldUp < int64(handlersFor) {
+		return true, nil
+	}
+	return true, event.Errorf(event.CodeCheckFailed, "a handler still works on a deleted event, and may write data of owner %s; wait for that handler, or stop it", e.Owner)
 }
 
 // record saves the phase, the counts and the unfound responses, before the data is deleted.
@@ -191,13 +223,7 @@ func (l Leader) eraseDisks(ctx context.Context, e *Erasure, p *progress) error {
 	}
 	now := l.Node.Now()
 	if finished > e.Position {
-		v := l.Node.View()
-		unreached, err := UnreachedPlaces(v, now, e.Unreached)
-		v.Close()
-		if err != nil {
-			return err
-		}
-		return e.finish(ctx, l.Node, now, unreached)
+		return l.conclude(ctx, e, p)
 	}
 	v := l.Node.View()
 	latest, err := v.Erasure()
@@ -208,4 +234,25 @@ func (l Leader) eraseDisks(ctx context.Context, e *Erasure, p *progress) error {
 	}
 	_, err = l.Node.Erase(ctx)
 	return err
+}
+
+// conclude searches once more. It writes the receipt, or returns to the phase "data" if the owner has new data.
+func (l Leader) conclude(ctx context.Context, e *Erasure, p *progress) error {
+	if waits, err := l.waitsForHandlers(e, p); waits || err != nil {
+		return err
+	}
+	v, now := l.Node.View(), l.Node.Now()
+	found, findErr := Find(v, &e.Scope)
+	unreached, err := UnreachedPlaces(v, now, e.Unreached)
+	v.Close()
+	switch err := cmp.Or(findErr, err); {
+	case err != nil:
+		return err
+	case found.isEmpty():
+		return e.finish(ctx, l.Node, now, unreached)
+	case p.rounds > maxRounds: // each return makes all nodes rewrite files
+		return event.Errorf(event.CodeCheckFailed, "owner %s keeps getting new data; stop the programs that write it, and erase it again", e.Owner)
+	}
+	e.Phase, e.Position, e.Blocked, p.waiting = PhaseData, 0, "", 0
+	return e.save(ctx, l.Node)
 }
