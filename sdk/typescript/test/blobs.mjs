@@ -80,7 +80,8 @@ test("a step returns a blob, and the next step reads it", async () => {
 
 test("a canceled attempt stores no blob, even with a signal of its own", async () => {
   for (const when of ["before", "during"]) {
-    const [waits, put] = [once(news, "waits"), once(news, "put")];
+    const waits = once(news, "waits");
+    const put = once(news, "put");
     const run = await client.start(late, when, { id: `late/${when}` });
     await waits;
     await client.terminate(run);
