@@ -13,6 +13,7 @@
 //	TunnelOutput   the stored replies of a kept tunnel, for its retried handler
 //	Files          files that a gateway holds for the handlers of requests
 //	Keys           buckets, keys, transactions and watches
+//	Blobs          uploads, reads and lists of blobs, and their quota
 //	Schedules      schedules and delayed events
 //	Delayed        lists of delayed events
 //	Workflows      definitions, versions, runs, and the workers' stream
@@ -34,6 +35,7 @@
 //
 //	POST /v1/events                        CloudEvents: structured, batch or binary
 //	GET  /v1/events, /v1/events/POSITION   CloudEvents, as lines of JSON or server-sent events
+//	/v1/blobs/NAME, /v1/blobs/ID           puts, gets and deletions of blobs
 //	POST /grpc.reflection.v1…              the schema, for tools such as grpcurl
 //	GET  /livez, /readyz, /metrics
 //

@@ -133,7 +133,8 @@ func TestRetentionIsSetAndShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := f.client.Retention(testContext(t), client.Linearizable)
-	want := client.Retention{Age: age, Bytes: bytes, Events: events, First: 1, Last: 3, Window: core.DefaultWindow}
+	// The fake node is at the floor, where the history of a deleted run stays.
+	want := client.Retention{Age: age, Bytes: bytes, Events: events, First: 1, Last: 3, Window: core.DefaultWindow, KeepRunHistory: true}
 	if err != nil || got != want {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
