@@ -68,21 +68,14 @@ func (b *bench) apply(ctx context.Context) error {
 	return nil
 }
 
-// buildReplay compiles today's command replay with the packages of a checkout.
+// buildReplay compiles the command replay of a checkout.
 func (b *bench) buildReplay(ctx context.Context, source string) (program string, _ error) {
-	const file = "integration/bench/replay/main.go"
 	made, err := os.MkdirTemp(b.dir, "replay")
-	dir, dirErr := filepath.Abs(made)
-	today, fileErr := filepath.Abs(file)
-	if err := errors.Join(err, dirErr, fileErr); err != nil {
+	program, absErr := filepath.Abs(filepath.Join(made, "replay"))
+	if err := errors.Join(err, absErr); err != nil {
 		return "", err
 	}
-	overlay := filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(overlay, fmt.Appendf(nil, `{"Replace": {%q: %q}}`, file, today), 0o600); err != nil {
-		return "", err
-	}
-	program = filepath.Join(dir, "replay")
-	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-overlay", overlay, "-o", program, "./"+filepath.Dir(file))
+	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", program, "./integration/bench/replay")
 	cmd.Dir, cmd.Stderr = source, os.Stderr
 	return program, cmd.Run()
 }
