@@ -126,9 +126,13 @@ func (v *View) typesOfSteps(due []Rule) (list []byte, _ error) {
 
 func (v *View) typesOfStep(rule *Rule, shares int) (LastOfTypes, error) {
 	since, err := v.LastBeforeNarrowHolds()
-	q := rule.deletion(0).Query()
-	if q.From = max(v.journal.Begin(q), since+1); err != nil || q.From > q.To {
+	if err != nil {
 		return nil, err
+	}
+	q := rule.deletion(0).Query()
+	q.From = max(v.journal.Begin(q), since+1)
+	if q.From > q.To {
+		return nil, nil
 	}
 	types, events, size := LastOfTypes{}, 0, 0
 	r := v.journal.Read(q)
