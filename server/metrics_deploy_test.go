@@ -57,6 +57,7 @@ func TestMonitoring(t *testing.T) {
 	check(nil, os.MkdirAll(cfg.DataDir+"/quarantine/data-0", 0o700))
 	lines := []string{
 		`edri_quarantined_items 1`,
+		`edri_archive_writing 1`, // a node that stops before its first base backup reports an error
 		`edri_api_requests_total{code="ok",procedure="GET /v1/events"} 2`,
 		`edri_api_request_seconds_count{procedure="GET /v1/events"} 1`,
 		`edri_api_stream_commit_seconds_count 1`,

@@ -10,8 +10,9 @@ import (
 var returnsAtOnce = workflows.Define("returns", 1, func(workflows.Context, any) (any, error) { return nil, nil })
 
 func TestAWorkerAppliesItsQueueLimitsWhenItStarts(t *testing.T) {
-	inWorld(t, func(w *world) {
-		const name = "limited-at-the-start"
+	const name = "limited-at-the-start"
+	defer workflows.ForgetQueue(name)
+	aloneInWorld(t, &world{flows: []workflows.Defined{returnsAtOnce}}, func(w *world) {
 		expect := func(when string, want int) {
 			if q, err := w.Queue(w.Context(), name, ""); err != nil || q.Limits.AtOnce != want {
 				w.Errorf("%s: got the limit %d, %v; want %d", when, q.Limits.AtOnce, err, want)
@@ -29,7 +30,7 @@ func TestAWorkerAppliesItsQueueLimitsWhenItStarts(t *testing.T) {
 		w.start("returns", "r", nil)
 		completed[any](w, "r")
 		expect("after a reconnect", 4)
-	}, returnsAtOnce)
+	})
 }
 
 func TestARunnerChecksTheOptionDefaults(t *testing.T) {

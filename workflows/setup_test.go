@@ -49,6 +49,12 @@ func inWorldOfRules5(t *testing.T, f func(w *world), flows ...workflows.Defined)
 func inThisWorld(t *testing.T, w *world, f func(w *world)) {
 	t.Helper()
 	t.Parallel()
+	aloneInWorld(t, w, f)
+}
+
+// aloneInWorld is inThisWorld for a test that changes the process, and so must not run beside other tests.
+func aloneInWorld(t *testing.T, w *world, f func(w *world)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w.T, w.Cluster = t, workflowstest.NewCluster()
 		w.beginRunsWith(w.rules)
