@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
@@ -82,10 +81,6 @@ func goFrames(stack string) (frames []string) {
 func (i *Item) Frames() []string {
 	if i.Err == nil {
 		return nil
-	}
-	var details struct{ Stack string }
-	if IsPanic(i.Err) && json.Unmarshal(i.Err.Details, &details) == nil && details.Stack != "" {
-		return Frames(details.Stack)
 	}
 	return Frames(i.stack)
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Timeline is the history of a run over time.
+// Timeline is the history of a run over time. It does not keep the values of its items, which can be as large as the
+// history. Item.ReadValues fetches them.
 type Timeline struct {
 	Now, Begin, End time.Time
 	Items           []Item
@@ -59,7 +60,7 @@ func (t *Timeline) Add(e *event.Recorded) {
 
 func (t *Timeline) add(e *event.Recorded) {
 	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
-	var d told
+	d := told{place: placeOf(e)}
 	if len(e.Data) > 0 && json.Unmarshal(e.Data, &d) != nil {
 		return
 	}
@@ -116,7 +117,7 @@ func (t *Timeline) add(e *event.Recorded) {
 		item.typ, item.Child, item.abandoned = d.Type, d.ID, d.OnClose == workflows.CloseAbandon
 	case workflows.KindUpdate:
 		t.updates[d.ID] = len(t.Items)
-		t.Items = append(t.Items, Item{Kind: "update", Name: d.Name, Begin: at, Input: d.Input})
+		t.Items = append(t.Items, Item{Kind: "update", Name: d.Name, Begin: at, inputAt: d.place})
 	case workflows.KindUpdateCompleted:
 		if i, ok := t.updates[d.ID]; ok {
 			t.finish(i, at, failedState(d.Error, "answered"))
@@ -162,7 +163,9 @@ func (t *Timeline) add(e *event.Recorded) {
 				return
 			}
 			t.moment(what, momentName(&d), momentStates[kind], at)
-			t.Items[len(t.Items)-1].Input = d.Input
+			if d.Input != nil {
+				t.Items[len(t.Items)-1].inputAt = d.place
+			}
 		}
 	}
 }
@@ -300,7 +303,7 @@ func (t *Timeline) step(kind string, d *told, at time.Time) {
 		item.attempt(kind, d, at)
 	}
 	if d.Input != nil || d.InputBytes > 0 {
-		item.Input, item.InputBytes = d.Input, d.InputBytes
+		item.inputAt, item.InputBytes = d.place, d.InputBytes
 	}
 	switch {
 	case kind == workflows.KindStepStarted:

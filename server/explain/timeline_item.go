@@ -27,14 +27,16 @@ type Item struct {
 	Restart    *Restart  // of a retry or a reset
 	by         string    // names who has asked for it, such as "sent by token/ann"
 
-	Input, Result json.RawMessage
+	Input, Result json.RawMessage  // nil until ReadValues is called
 	InputBytes    int              // of a step's input that was too large to record
-	Err           *workflows.Error // of the last attempt
+	Err           *workflows.Error // of the last attempt; without details until ReadValues is called
 
 	// Position is where the item's first event is. A reset to the revision Before repeats the item.
 	Position event.Position
 	Before   event.Revision
 
+	inputAt   run.Range         // the event with the input
+	outcomeAt run.Range         // the event with the result or the error
 	stack     string            // of the last attempt
 	typ       string            // of a child
 	values    map[string]string // that an event is to have
@@ -97,6 +99,8 @@ type told struct {
 	Retry     bool                  `json:"retry"`
 	Kept      bool                  `json:"kept"`
 	Data      run.SignalCount       `json:"data"`
+
+	place run.Range // of the event in the history
 }
 
 // Failed reports whether the item, or its last attempt, has failed.
@@ -121,18 +125,8 @@ func (i *Item) attempt(kind string, d *told, at time.Time) {
 	}
 	if kind == workflows.KindStepCompleted || kind == workflows.KindStepFailed {
 		last := &i.Attempts[len(i.Attempts)-1]
-		last.End, last.Err = at, d.Error
 		i.keep(d)
-	}
-}
-
-// keep takes the result or the error of an event.
-func (i *Item) keep(d *told) {
-	i.Result, i.Err, i.stack = nil, d.Error, d.Stack
-	for _, result := range []json.RawMessage{d.Result, d.Response, d.Event} {
-		if result != nil {
-			i.Result = result
-		}
+		last.End, last.Err = at, i.Err
 	}
 }
 

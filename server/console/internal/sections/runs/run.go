@@ -184,10 +184,13 @@ func loadRun(v *ui.Visit) (any, error) {
 		p.Diagnosis.Question = advice.Pauses[0]
 	}
 	p.StartsOver = explain.StartsOver(advice.Risks)
-	v.Still = p.LineErr == nil && (h.Next != 0 || h.Status == workflows.Completed)
 	p.addCodeError()
 	chosen, err := ui.NumberOf(v.Params, "item")
 	p.show(int(min(chosen, uint64(len(t.Items)))))
+	if p.Chosen != nil && p.LineErr == nil {
+		p.LineErr = p.Chosen.ReadValues(v.Ctx, v.Client, h.Run)
+	}
+	v.Still = p.LineErr == nil && (h.Next != 0 || h.Status == workflows.Completed)
 	return p, err
 }
 
