@@ -100,32 +100,6 @@ disks.`,
 	return cmd
 }
 
-func cancelDelayed(ctx context.Context, a *app.App, q client.DelayedQuery) error {
-	c, err := a.Connect(a.Timeout)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	canceled := 0
-	var last event.Event // the events with one id are listed in a row, and one call cancels them all
-	for d, err := range c.DelayedEvents(ctx, q) {
-		waited := true
-		if err == nil && (d.Event.Source != last.Source || d.Event.ID != last.ID) {
-			waited, err = c.TryCancelLater(ctx, d.Event.Source, d.Event.ID)
-		}
-		switch {
-		case err != nil:
-			return fmt.Errorf("%s canceled: %w", plural.Count(canceled, "delayed event"), err)
-		case waited:
-			canceled++
-			last = d.Event
-		default:
-			a.WarnOperator(fmt.Sprintf("event %s no longer waits; it may be in stream %s now", d.Event.ID, d.Stream))
-		}
-	}
-	return writeCanceledDelayed(a, canceled)
-}
-
 func writeCanceledDelayed(a *app.App, n int) error {
 	return a.WriteDone(map[string]int{"canceled": n}, "%s canceled", plural.Count(n, "delayed event"))
 }
