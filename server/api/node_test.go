@@ -22,7 +22,8 @@ import (
 
 // fakeNode is a cluster of one without Raft: commits go straight into a core.
 type fakeNode struct {
-	core *core.State
+	core     *core.State
+	machines *core.Mux // may be nil
 
 	mu      sync.Mutex
 	index   uint64
@@ -78,12 +79,17 @@ func (n *fakeNode) lead() {
 
 func newStatelessNode(t *testing.T) *fakeNode {
 	t.Helper()
-	state, err := core.Open(t.TempDir(), core.Config{InitialMmap: 1 << 20})
+	return newNodeWith(t, nil)
+}
+
+func newNodeWith(t *testing.T, machines *core.Mux) *fakeNode {
+	t.Helper()
+	state, err := core.Open(t.TempDir(), core.Config{InitialMmap: 1 << 20, Machines: machines})
 	if err != nil {
 		t.Fatalf("open core: %v", err)
 	}
 	t.Cleanup(func() { _ = state.Close() })
-	return &fakeNode{core: state, changed: make(chan struct{})}
+	return &fakeNode{core: state, machines: machines, changed: make(chan struct{})}
 }
 
 // apply executes one sealed commit in an entry of its own.
@@ -110,7 +116,7 @@ func (n *fakeNode) Submit(commits [][]byte, done consensus.Done) {
 	n.mu.Unlock()
 	run := func() {
 		for i, c := range commits {
-			info, err := core.CheckCommit(c, event.DefaultLimits())
+			info, err := n.machines.CheckCommit(c, event.DefaultLimits())
 			var refused *event.Error
 			errors.As(err, &refused)
 			if refused == nil && refuse != nil {
@@ -290,7 +296,12 @@ func serve(t *testing.T, cfg Config) *fixture {
 // serveSaying is serve with another interval of progress.
 func serveSaying(t *testing.T, cfg Config, progress time.Duration) *fixture {
 	t.Helper()
-	f := &fixture{t: t, node: newFakeNode(t), logged: &syncBuffer{}}
+	return serveNode(t, newFakeNode(t), cfg, progress)
+}
+
+func serveNode(t *testing.T, node *fakeNode, cfg Config, progress time.Duration) *fixture {
+	t.Helper()
+	f := &fixture{t: t, node: node, logged: &syncBuffer{}}
 	cfg.Node = f.node
 	cfg.Logger = slog.New(slog.NewTextHandler(f.logged, nil))
 	var err error

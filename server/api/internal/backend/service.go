@@ -27,6 +27,7 @@ type Service struct {
 	Files       filerelay.Relay
 	Sleepers    *wake.Watcher // has the tails and watches that have read everything
 	SearchSlots *SearchSlots
+	Readers     *ReaderBudget
 	readiness   atomic.Pointer[readiness]
 	epochText   atomic.Pointer[string]
 	// AttachedBare holds the principals that the node has logged for attaching to a request without its epoch.
@@ -43,6 +44,7 @@ func New(cfg Config) (s *Service, err error) {
 		Sleepers: wake.New(cfg.Node),
 
 		SearchSlots: newSearchSlots(),
+		Readers:     &ReaderBudget{Bytes: readerBudget, Patience: readerPatience},
 	}
 	s.Metrics, err = NewMetrics(cfg.Registerer)
 	return s, err

@@ -62,7 +62,7 @@ func (s *Routes) park(w http.ResponseWriter, r *http.Request, scan *reading.Scan
 	flow := auth.FlowOf(r.Context())
 	p := &parkedStream{answer: answer}
 	p.ctx = auth.WithFlow(auth.WithCaller(s.Config.Lifetime, scan.Reader), flow)
-	p.textRead = textRead{routes: s, scan: scan, format: format, write: func(text []byte) error {
+	p.textRead = textRead{routes: s, scan: scan, format: format, stream: answer.conn, write: func(text []byte) error {
 		flow.Count(0, len(text))
 		p.wrote.Store(s.parking.sweeps.Load())
 		err := p.answer.write(text)

@@ -171,7 +171,11 @@ func (s *Routes) writeBatch(ctx context.Context, w http.ResponseWriter, scan *re
 	w.Header()[WhereWarningHeader] = scan.TakeWhereWarnings()
 	w.Header().Set("Content-Type", MediaBatch)
 	w.Header().Set(CursorHeader, scan.Cursor())
-	_, _ = w.Write(append(body, ']', '\n')) // a caller who is gone needs no answer
+	body = append(body, ']', '\n')
+	_ = s.Readers.Send(http.NewResponseController(w), cap(body), func() error { // a caller who is gone needs no answer
+		_, err := w.Write(body)
+		return err
+	})
 	return nil
 }
 

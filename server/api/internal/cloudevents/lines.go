@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/server/api/internal/auth"
+	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/reading"
 	"github.com/edri-io/edri/server/api/internal/rpc"
 )
@@ -108,7 +109,7 @@ func (w *openLineWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter 
 func (s *Routes) writeText(ctx context.Context, w http.ResponseWriter, scan *reading.Scan, format textFormat) (begun bool, err error) {
 	ctx, cancel := s.UntilStop(ctx)
 	defer cancel()
-	t := &textRead{routes: s, scan: scan, format: format, write: func(text []byte) error {
+	t := &textRead{routes: s, scan: scan, format: format, stream: rpc.ResponseOf(ctx), write: func(text []byte) error {
 		if _, err := w.Write(text); err != nil {
 			return err
 		}
@@ -134,6 +135,7 @@ type textRead struct {
 	routes *Routes
 	scan   *reading.Scan
 	format textFormat
+	stream backend.WriteDeadliner // to which write writes
 	write  func(text []byte) error
 	sent   time.Time // the last text; zero: none
 }
@@ -144,6 +146,9 @@ func (t *textRead) catchUp(ctx context.Context) error {
 	defer textBuffers.Put(buffer)
 	for {
 		text := (*buffer)[:0]
+		if t.routes.Readers.IsExceeded() {
+			text = nil // a small batch must not keep a large buffer
+		}
 		events, caughtUp, err := reading.NextBatch(ctx, t.routes.Service, t.scan, func(r *log.Record) (n int, err error) {
 			before := len(text)
 			text, err = t.format.record(text, r)
@@ -178,7 +183,8 @@ func (t *textRead) send(ctx context.Context, text []byte) error {
 		return err
 	}
 	t.sent = time.Now()
-	return t.write(t.format.progress(text))
+	text = t.format.progress(text)
+	return t.routes.Readers.Send(t.stream, cap(text), func() error { return t.write(text) })
 }
 
 // appendWhereWarnings appends a member to the JSON object of a cursor, if there are warnings.

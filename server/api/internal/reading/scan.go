@@ -67,6 +67,8 @@ type Scan struct {
 	tells  bool           // the reader wants to know soon how far it has looked
 	told   event.Position // to the reader
 	Most   event.Position // that one view looks at
+	// isTight is true while readers exceed their budget of memory.
+	isTight bool
 }
 
 // NewScan begins a read that was checked and awaited.
@@ -213,7 +215,11 @@ func (s *Scan) Batch(emit func(*log.Record) (bytes int, err error)) (events int,
 	}
 	hidden := 0
 	searched := s.Search.newBatch()
-	for bytes := 0; events < BatchEvents && bytes < BatchBytes && hidden < batchHidden && s.left > 0 && !searched.spent(); {
+	most := BatchBytes
+	if s.isTight {
+		most = backend.SmallBatch / 2
+	}
+	for bytes := 0; events < BatchEvents && bytes < most && hidden < batchHidden && s.left > 0 && !searched.spent(); {
 		if !r.Next() {
 			if err := r.Err(); err != nil {
 				return events, false, err

@@ -73,8 +73,9 @@ func (s *Scan) CountFrom(began int64) (err error) {
 	return err
 }
 
-// NextBatch is scan.batch, for which a search waits for a slot. The batch is empty if ctx ends meanwhile.
+// NextBatch is scan.Batch within the node's limits. A search waits for a slot. The batch is empty if ctx ends meanwhile.
 func NextBatch(ctx context.Context, s *backend.Service, scan *Scan, emit func(*log.Record) (int, error)) (events int, caughtUp bool, err error) {
+	scan.isTight = s.Readers.IsExceeded()
 	if scan.Search == nil {
 		return scan.Batch(emit)
 	}

@@ -225,7 +225,13 @@ func Reuse(b []byte) []byte {
 // connect keeps to itself.
 type responseKey struct{}
 
-// WithResponse returns a context through which a stream can interrupt the read of its request.
+// ResponseOf returns the controller of the response that WithResponse has put into a context.
+func ResponseOf(ctx context.Context) *http.ResponseController {
+	w, _ := ctx.Value(responseKey{}).(http.ResponseWriter) // without one, the controller supports nothing
+	return http.NewResponseController(w)
+}
+
+// WithResponse returns a context through which a stream can interrupt its reads and writes.
 func WithResponse(ctx context.Context, w http.ResponseWriter) context.Context {
 	return context.WithValue(ctx, responseKey{}, w)
 }
@@ -235,10 +241,7 @@ func WithResponse(ctx context.Context, w http.ResponseWriter) context.Context {
 // would spoil the connection for the requests that follow.
 func stopReading(ctx context.Context) {
 	auth.FlowOf(ctx).End()
-	if w, ok := ctx.Value(responseKey{}).(http.ResponseWriter); ok {
-		// Without support the handler's end does it.
-		_ = http.NewResponseController(w).SetReadDeadline(time.Unix(1, 0))
-	}
+	_ = ResponseOf(ctx).SetReadDeadline(time.Unix(1, 0)) // without support the handler's end does it
 }
 
 // StopReadingWithNode is stopReading when the node stops, until the handler calls end.

@@ -80,10 +80,10 @@ func copyEvents(ctx context.Context, s *backend.Service, scan *reading.Scan, sen
 	ctx, cancel := s.UntilStop(ctx)
 	defer cancel()
 	var last time.Time // that something was sent
-	deliver := send
+	deliver, stream := send, rpc.ResponseOf(ctx)
 	send = func(response []byte) error {
 		last = time.Now()
-		return deliver(response)
+		return s.Readers.Send(stream, cap(response), func() error { return deliver(response) })
 	}
 	var response []byte
 	for sent := 0; ; sent++ {
@@ -113,6 +113,9 @@ func copyEvents(ctx context.Context, s *backend.Service, scan *reading.Scan, sen
 		}
 		if err := ctx.Err(); err != nil {
 			return s.WhyEnded(err)
+		}
+		if cap(response) > backend.SmallBatch && (caughtUp || s.Readers.IsExceeded()) {
+			response = nil // a tail may sleep for long
 		}
 		if caughtUp {
 			if err := reading.Follow(ctx, s, scan, func() error { return send(scan.AppendProgress(nil)) }); err != nil {

@@ -39,14 +39,16 @@ func watchKeys(ctx context.Context, s *backend.Service, r *connect.Request[watch
 	if err != nil {
 		return err
 	}
-	w.send = stream.Send
+	w.send = func(response *edriv1.WatchKeysResponse) error {
+		return s.Readers.Send(rpc.ResponseOf(ctx), w.readyBytes+w.openBytes, func() error { return stream.Send(response) })
+	}
 	ctx, cancel := s.UntilStop(ctx)
 	defer cancel()
 	if err := w.progress(); err != nil { // from where on it watches
 		return err
 	}
 	for {
-		_, caughtUp, err := w.scan.Batch(w.take)
+		_, caughtUp, err := reading.NextBatch(ctx, s, w.scan, w.take)
 		if err != nil {
 			return err
 		}
@@ -75,6 +77,9 @@ func watchKeys(ctx context.Context, s *backend.Service, r *connect.Request[watch
 	}
 }
 
+// entryBytes is about the memory of a change without its key and value.
+const entryBytes = 200
+
 // watch is a watch under way.
 type watch struct {
 	watched kv.Watched
@@ -85,8 +90,10 @@ type watch struct {
 	through event.Position
 	open    []*edriv1.KeyEntry
 	commit  event.Position
-	send    func(*edriv1.WatchKeysResponse) error
-	sent    time.Time // the last response
+	// readyBytes and openBytes estimate the memory of ready and open.
+	readyBytes, openBytes int
+	send                  func(*edriv1.WatchKeysResponse) error
+	sent                  time.Time // the last response
 }
 
 func beginWatch(ctx context.Context, s *backend.Service, f *watchFrame) (*watch, error) {
@@ -162,20 +169,26 @@ func (w *watch) take(r *log.Record) (int, error) {
 		w.commit = change.Commit
 	}
 	w.open = append(w.open, entryMessage(&change.Entry))
-	return len(change.Value) + len(change.Key), nil
+	bytes := len(change.Value) + len(change.Key) + entryBytes
+	w.openBytes += bytes
+	return bytes, nil
 }
 
 // whole says that all of the commit that is open is there, and nothing beyond it up to a
 // position.
 func (w *watch) whole(through event.Position) {
 	w.ready = append(w.ready, w.open...)
-	w.open, w.commit, w.through = nil, 0, through
+	w.readyBytes += w.openBytes
+	w.open, w.openBytes = nil, 0
+	w.commit, w.through = 0, through
 }
 
 // progress sends the commits that are whole, be there none, and how far that is.
 func (w *watch) progress() error {
 	cursor := log.EncodeCursor(log.Cursor{Epoch: w.scan.Epoch, Position: w.through, Filter: w.scan.Query.Hash()})
 	response := &edriv1.WatchKeysResponse{Changes: w.ready, Cursor: cursor, Position: uint64(w.through)}
-	w.ready, w.sent = nil, time.Now()
-	return w.send(response)
+	w.sent = time.Now()
+	err := w.send(response)
+	w.ready, w.readyBytes = nil, 0
+	return err
 }
