@@ -17,6 +17,8 @@ type Frame[M any] struct {
 	// nil. It is kept here, not returned by the codec, so that the handler can
 	// answer with a typed error.
 	Err error
+
+	decoded *M // the result of Generated, until Message takes it
 }
 
 // Message decodes the frame into the generated type. Fields that the schema
@@ -25,6 +27,10 @@ type Frame[M any] struct {
 func (f *Frame[M]) Message() (*M, error) {
 	if f.Err != nil {
 		return nil, f.Err
+	}
+	if message := f.decoded; message != nil {
+		f.decoded = nil
+		return message, nil
 	}
 	message := new(M)
 	m, ok := any(message).(proto.Message)
@@ -40,12 +46,14 @@ func (f *Frame[M]) Message() (*M, error) {
 	return message, nil
 }
 
-// Generated is Message for a caller that does not know the type.
+// Generated is Message for a caller that does not know the type, and only reads the message. The next call of
+// Message returns the same message, so that a check of permissions costs no second decoding.
 func (f *Frame[M]) Generated() (proto.Message, error) {
 	message, err := f.Message()
 	if err != nil {
 		return nil, err
 	}
+	f.decoded = message
 	return any(message).(proto.Message), nil // else Message has refused it
 }
 
@@ -57,7 +65,7 @@ type carrier interface {
 }
 
 func (f *Frame[M]) load() []byte              { return f.Bytes }
-func (f *Frame[M]) store(b []byte, err error) { f.Bytes, f.Err = b, err }
+func (f *Frame[M]) store(b []byte, err error) { *f = Frame[M]{Bytes: b, Err: err} }
 
 func (f *Frame[M]) generated() (proto.Message, error) {
 	if m, ok := any(new(M)).(proto.Message); ok {
