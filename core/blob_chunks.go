@@ -3,6 +3,7 @@ package core
 import (
 	"slices"
 
+	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
 )
@@ -11,8 +12,11 @@ import (
 // PurgeEvents and the limits of the whole journal delete it, so the caller must pin it.
 func (t *Tx) AppendChunk(data []byte) (event.Position, error) {
 	chunk := event.Event{ID: t.EventID(), Source: log.BlobStream, Type: log.BlobChunkType, DataContentType: "application/octet-stream", Data: data}
-	position, _, err := t.Append(log.BlobStream, event.ExpectAny, event.AppendEvent(make([]byte, 0, len(data)+256), &chunk))
-	return position, err
+	a := codec.Append{Stream: []byte(log.BlobStream), Expected: event.ExpectAny, Event: event.AppendEvent(make([]byte, 0, len(data)+256), &chunk)}
+	// The id is new, so no duplicate is ever compared with the data. Hashing the data would only cost time.
+	identity := event.Header{ID: []byte(chunk.ID), Source: a.Stream}
+	r, err := t.applier.append(t.tx, &a, new(identity.Fingerprint()))
+	return r.Position, err
 }
 
 // HasRetentionLimit reports whether the whole journal has a limit of age, bytes or events.

@@ -15,7 +15,9 @@ import (
 
 // InternalCommit returns a commit with a single operation that a node submits itself, rather than for a client.
 func InternalCommit(number uint32, body []byte, waiter uint64) []byte {
-	b := wire.AppendMessage(nil, codec.FieldOps, wire.AppendMessage(nil, number, body))
+	opHead := wire.AppendHead(make([]byte, 0, 2*binary.MaxVarintLen32), number, len(body))
+	b := wire.AppendHead(make([]byte, 0, len(body)+4*binary.MaxVarintLen64), codec.FieldOps, len(opHead)+len(body))
+	b = append(append(b, opHead...), body...)
 	b = wire.AppendMessage(b, codec.FieldFingerprints, "") // the empty field marks an internal commit, see codec.Commit.Own
 	return wire.AppendUint(b, codec.FieldWaiter, waiter)
 }

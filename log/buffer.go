@@ -1,9 +1,10 @@
 package log
 
 const (
-	blockBytes = 256 << 10
-	// maxBlocks bounds the memory that a buffer keeps between transactions, to 4 MiB.
-	maxBlocks = 16
+	// A block holds four chunks of a blob. The system gives a block its memory only as it is used.
+	blockBytes = 1<<20 + 16<<10
+	// maxBlocks bounds the memory that a buffer keeps between transactions, to about 8 MiB.
+	maxBlocks = 8
 )
 
 // buffer hands out memory for the rows of one transaction, which bbolt keeps until

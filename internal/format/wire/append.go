@@ -40,6 +40,11 @@ func AppendMessage[T ~string | ~[]byte](dst []byte, number uint32, v T) []byte {
 	return AppendText(appendTag(dst, number, typeBytes), v)
 }
 
+// AppendHead appends the beginning of a length-delimited field. The caller appends the field's size bytes.
+func AppendHead(dst []byte, number uint32, size int) []byte {
+	return binary.AppendUvarint(appendTag(dst, number, typeBytes), uint64(size))
+}
+
 func appendTag(dst []byte, number uint32, typ uint64) []byte {
 	return binary.AppendUvarint(dst, uint64(number)<<3|typ)
 }
