@@ -12,6 +12,10 @@ import (
 const (
 	// busyReserve is the garbage that a busy node collects at a time. See ADR 44.
 	busyReserve = 24 << 20
+	// Large events and blobs fill busyReserve many times a second. The reserve then grows to last for bulkCycle, but to
+	// no more than bulkReserve.
+	bulkCycle   = 150 * time.Millisecond
+	bulkReserve = 64 << 20
 	// A node is busy if its collections come within busyCycle of each other.
 	busyCycle = 2 * time.Second
 	// Go's default lets a heap grow to minHeap, or by usualPercent. It scales both by the percentage.
@@ -24,6 +28,7 @@ type heap struct {
 	live     uint64
 	pointers uint64 // bytes that the collector reads: objects with pointers, stacks, globals
 	cycle    time.Duration
+	garbage  uint64 // bytes allocated during the cycle
 }
 
 // percent returns by how much the heap may grow until the next collection, as GOGC does.
@@ -37,6 +42,7 @@ func (h heap) percent(memory uint64) int {
 		reserve = busyReserve
 	}
 	reserve = min(max(reserve, h.pointers), max(h.live, busyReserve))
+	reserve = max(reserve, min(uint64(float64(h.garbage)*float64(bulkCycle)/float64(max(h.cycle, 1))), bulkReserve))
 	reserve = min(reserve, (max(memory, h.live)-h.live)/4)
 	percent := usualPercent * max(reserve, minHeap) / max(h.live, minHeap)
 	return int(max(percent/10*10, 10)) // in steps, since each change stops the world
@@ -44,14 +50,15 @@ func (h heap) percent(memory uint64) int {
 
 // paceCollector sets the collector's percentage after each collection, as long as the process lives.
 func paceCollector() {
-	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/total:bytes"}}
-	last, percent := time.Time{}, usualPercent
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/total:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	last, allocated, percent := time.Time{}, uint64(0), usualPercent
 	memory := uint64(oslimit.Memory())
 	var collected func()
 	collected = func() {
 		metrics.Read(samples)
 		h := heap{live: samples[0].Value.Uint64(), pointers: samples[1].Value.Uint64(), cycle: time.Since(last)}
-		last = time.Now()
+		h.garbage = samples[2].Value.Uint64() - allocated
+		last, allocated = time.Now(), allocated+h.garbage
 		if next := h.percent(memory); next != percent {
 			percent = next
 			debug.SetGCPercent(percent)
