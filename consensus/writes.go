@@ -27,7 +27,7 @@ type writes struct {
 	// whenApplied calls its argument once this node has applied all entries committed so far; see Node.WhenApplied.
 	whenApplied func(do func())
 	levels      levels
-	bulk        chan struct{} // holds a token while ProposeBulk works
+	bulk        chan struct{} // holds a token for each ProposeBulk that works
 
 	noSpace   atomic.Pointer[event.Error] // if not nil, commits that store data are refused with this error
 	lastStamp atomic.Int64
@@ -42,7 +42,7 @@ type levels interface {
 func newWrites(s shared.Env, cfg Config, peers peercall.Requester) *writes {
 	w := &writes{env: s, peers: peers, machines: cfg.Machines, limits: cfg.Limits, level: cfg.FeatureLevel}
 	w.waiters = newWaiters()
-	w.bulk = make(chan struct{}, 1)
+	w.bulk = make(chan struct{}, bulkInFlight)
 	w.waiters.sendAgain = w.sendAgain
 	return w
 }

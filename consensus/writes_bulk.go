@@ -9,12 +9,17 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
-// flushPoll is how often a bulk write looks whether the disk has caught up.
-const flushPoll = 10 * time.Millisecond
+const (
+	// bulkInFlight is how many bulk writes a node proposes at a time. The disks then sync some chunks of a blob while the
+	// processors copy the next ones, and another commit waits for about 1 MiB at most.
+	bulkInFlight = 4
+	// flushPoll is how often a bulk write looks whether the disk has caught up.
+	flushPoll = 10 * time.Millisecond
+)
 
 // ProposeBulk is like Propose, for an operation that carries much of a user's data. Full disks refuse it.
 //
-// Bulk data must not delay other commits. So a node proposes one such operation at a time, and none while more than half of
+// Bulk data must not delay other commits. So a node proposes few such operations at a time, and none while more than half of
 // maxUnflushedBytes wait for its disk.
 func (w *writes) ProposeBulk(ctx context.Context, op uint32, body []byte) error {
 	select {
