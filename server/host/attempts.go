@@ -122,6 +122,7 @@ type heldRun struct {
 	// Under c.mu.
 	claims []claim
 	kept   map[*foreign.Attempt]*call // by the SDK
+	offer  offer
 	closed bool
 }
 
@@ -130,6 +131,7 @@ type call struct {
 	key     string
 	attempt *foreign.Attempt
 	result  chan *foreign.Result // has room for it
+	offer   offer
 
 	// Under conn.mu. The sizes are in the budget.
 	done, forgotten     bool
@@ -224,6 +226,7 @@ type stepMessage struct {
 	Origin runoutput.Origin `json:"origin"`
 	Ref    uint64           `json:"ref,omitempty"`
 	Memo   json.RawMessage  `json:"memo,omitempty"`
+	Early  offer            `json:"early,omitzero"`
 }
 
 // Attempt implements foreign.Run.
@@ -269,13 +272,14 @@ func (r *heldRun) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *
 	id = c.last
 	if !attach {
 		k = r.keepLocked(a, fmt.Sprintf("%s%d/%d/%d/%d/%s%d@%x/%s", keyPrefix(c.epoch), r.number, a.Seq, a.Number, r.workflow.Version, c.name, id, c.epoch[:], r.workflow.Type))
+		k.offer = r.offerLocked(a)
 	}
 	c.calls[id] = k
 	c.send("step", &stepMessage{
 		ID: id, Key: k.key, Name: a.Name, Attempt: a.Number, EffectID: a.EffectID, Run: r.id, Workflow: r.workflow.Type,
 		Input: a.Input, Ref: a.Ref, Memo: a.Memo, Heartbeat: a.Heartbeat, Attach: attach, Rules: a.Rules,
 		Defaults: replayrules.DefaultsOf(a.Rules), CutOffMs: a.CutOff.Milliseconds(),
-		MaxAttempts: a.MaxAttempts, TraceParent: a.TraceParent, TraceState: a.TraceState, Origin: a.Origin,
+		MaxAttempts: a.MaxAttempts, TraceParent: a.TraceParent, TraceState: a.TraceState, Origin: a.Origin, Early: k.offer,
 	})
 	return id, k
 }
@@ -290,6 +294,9 @@ func (c *conn) result(result *foreign.Result, size int) bool {
 	}
 	delete(c.calls, result.ID)
 	k.done = true
+	if result.EarlyUs != 0 {
+		c.playedEarlyLocked(k, result.EarlyUs)
+	}
 	if !k.forgotten {
 		k.resultSize = size
 	}

@@ -39,7 +39,9 @@ func (c *conn) refuse(line []byte, why error) (answers bool, err error) {
 	case "crash":
 		return c.did(&foreign.Did{Copy: id, Stuck: &foreign.Crash{Copy: id, Message: failure.Message}, Bytes: commandBytes})
 	case "result": // the function has run, and may have had effects
-		return c.result(&foreign.Result{ID: id, Error: failure, Pause: true}, len(failure.Message)), nil
+		result := &foreign.Result{ID: id, Error: failure, Pause: true}
+		_ = json.Unmarshal(fields["earlyUs"], &result.EarlyUs) // most results lack it
+		return c.result(result, len(failure.Message)), nil
 	case "beat":
 		c.refuseBeat(id, failure.Type, failure.Message)
 		return false, nil

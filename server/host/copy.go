@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/worker/foreign"
@@ -16,8 +17,12 @@ type codeCopy struct {
 	ready chan struct{} // has a token when an answer has come
 	kept  int           // of the machine's goroutine
 
+	isSpoiled atomic.Bool // see early_turns.go
+
 	// Under c.mu.
-	open        int // turns and looks without an answer
+	sent        int  // turns and looks, including the early turns
+	isAhead     bool // the SDK has played an early turn, which the machine has not accepted yet
+	open        int  // turns and looks without an answer
 	answers     []*foreign.Did
 	answerBytes int  // of all lines of the answer that is coming
 	stuck       bool // further answers are ignored
@@ -38,6 +43,12 @@ func (c *conn) Open() foreign.Copy {
 func (k *codeCopy) Send(kind string, body []byte) {
 	c := k.c
 	c.mu.Lock()
+	if k.isAhead {
+		k.spoilLocked()
+		c.mu.Unlock()
+		return
+	}
+	k.sent++
 	k.open++
 	c.mu.Unlock()
 	var space [48]byte
@@ -81,6 +92,9 @@ func (k *codeCopy) Receive() (*foreign.Did, error) {
 	c.pulse.waiting.Add(1)
 	defer c.answered()
 	for c.life.Err() == nil {
+		if k.isSpoiled.Load() {
+			return nil, foreign.ErrWrongEarlyTurn
+		}
 		if d := k.pop(); d != nil {
 			return d, nil
 		}

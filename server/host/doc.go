@@ -24,6 +24,7 @@
 //  6. A bad value fails only the run, attempt or delivery that its line names (bad_lines.go).
 //  7. Before a planned stop, FinishStarts lets each recorded at-most-once step reach its SDK. A step without a
 //     slot is recorded as not begun instead, and the next host runs it.
+//  8. The answer to an early turn counts only if the machine builds the same turn (early_turns.go).
 //
 // outbox.mu may be taken while conn.mu is held. session.mu is held alone.
 package host

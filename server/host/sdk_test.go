@@ -37,6 +37,11 @@ type body struct {
 		Input, Memo                                    json.RawMessage
 		Trace                                          bool
 	}
+	Early *struct {
+		Copy, Seq    uint64
+		Sent, Events int
+		NowUs        int64
+	}
 	Kind, Name, Key, EffectID, Reason, Run      string
 	ID                                          uint64
 	Attempt                                     int
@@ -76,6 +81,8 @@ type sdk struct {
 	in      chan body
 	skipped []body
 	cut     func()
+
+	serving sync.Mutex // a test may play a turn too
 
 	mu     sync.Mutex
 	starts int // of copies
@@ -163,6 +170,8 @@ func (s *sdk) read(over <-chan struct{}) {
 
 // serves handles a message by the script, and reports whether it has.
 func (s *sdk) serves(b body) bool {
+	s.serving.Lock()
+	defer s.serving.Unlock()
 	switch {
 	case b.kind == "ping":
 	case b.kind == "forget" && len(s.in) > cap(s.in)/2: // the test does not look at them

@@ -22,7 +22,7 @@ func TestTheConversationOfThePageTakesPlace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	varies := regexp.MustCompile(`"(now|seed|position|key|effectId)":[^,}]+`)
+	varies := regexp.MustCompile(`"(now|nowUs|seed|position|key|effectId)":[^,}]+`)
 	inMemory(t, func(t *testing.T, h *harness) {
 		s := h.dial(t.Context(), script{})
 		lines := regexp.MustCompile(`(?m)^([<>]) (\{"(\w+)".*)$`).FindAllStringSubmatch(string(page), -1)

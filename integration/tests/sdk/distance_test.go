@@ -1,6 +1,7 @@
 package sdk_test
 
 import (
+	"context"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -19,6 +20,63 @@ func TestAPythonWorkerMovesToADistantLeader(t *testing.T) {
 	t.Parallel()
 	harness.SkipUnless(t, "Python", "python3", "-c", "import ssl")
 	workerMovesToLeader(t, "python3", filepath.Join(harness.PythonSDK(t), "tests", "bench.py"), "PYTHONPATH="+harness.PythonSDK(t))
+}
+
+func TestAPythonStepTakesOneRoundTripToItsHost(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	harness.SkipUnless(t, "Python", "python3", "-c", "import ssl")
+	stepTakesOneTrip(t, "python3", filepath.Join(harness.PythonSDK(t), "tests", "bench.py"), "PYTHONPATH="+harness.PythonSDK(t))
+}
+
+func playsEarlyTurns(t *testing.T, sdk harness.TypeScriptSDK) {
+	stepTakesOneTrip(t, "node", filepath.Join(string(sdk), "dist", "test", "bench.js"))
+}
+
+// stepTakesOneTrip looks at the fastest of a run's steps. Without an early turn, no step can take less than two trips.
+func stepTakesOneTrip(t *testing.T, program, script string, env ...string) {
+	const roundTrip = 300 * time.Millisecond
+	c, ctx := harness.Start(t, 1), harness.Within(t, 3*time.Minute)
+	l, err := line.Open(c.Nodes()[0].API)
+	harness.Must(t, err)
+	t.Cleanup(l.Close)
+	l.Set(line.Fault{Delay: roundTrip / 2})
+	caller := startBenchWorker(t, c, l.Addresses(), program, script, env)
+	id := runBenchSteps(t, ctx, caller)
+
+	var last time.Time
+	fastest := time.Hour
+	for e, err := range caller.Read(ctx, client.Query{Stream: workflows.HistoryStream(id.ID), Type: workflows.HistoryPrefix + workflows.KindStepCompleted}) {
+		harness.Must(t, err)
+		fastest = min(fastest, e.Stamp.Sub(last))
+		last = e.Stamp
+	}
+	if fastest >= 2*roundTrip {
+		t.Errorf("the fastest step took %v, want one round trip of %v", fastest, roundTrip)
+	}
+}
+
+// startBenchWorker starts the benchmark's worker, and returns a client that reaches the nodes directly.
+func startBenchWorker(t *testing.T, c *cluster.Cluster, urls []string, program, script string, env []string) *client.Client {
+	log := filepath.Join(t.TempDir(), "worker.log")
+	worker := cluster.NewProcess("worker", log, program, append(env, "EDRI_URL="+strings.Join(urls, ",")), script, "work")
+	harness.Must(t, worker.Start())
+	t.Cleanup(func() { t.Logf("the worker has ended: %v\n%s", worker.Kill(), harness.Tail(log)) })
+	caller, err := client.New(client.Config{Servers: c.URLs()})
+	harness.Must(t, err)
+	t.Cleanup(func() { harness.Must(t, caller.Close()) })
+	harness.Must(t, caller.Define(harness.Within(t, time.Minute), workflows.Definition{Name: "bench-steps", Version: 1}))
+	return caller
+}
+
+// runBenchSteps waits for a new run of five steps.
+func runBenchSteps(t *testing.T, ctx context.Context, caller *client.Client) client.RunID {
+	id, _, err := caller.StartRun(ctx, workflows.Start{Type: "bench-steps", Input: []byte("5")})
+	harness.Must(t, err)
+	if outcome, err := caller.WaitRun(ctx, id); err != nil || string(outcome.Result) != "5" {
+		t.Fatalf("got %+v, %v, want the result 5", outcome, err)
+	}
+	return id
 }
 
 func movesToLeader(t *testing.T, sdk harness.TypeScriptSDK) {
@@ -40,21 +98,8 @@ func workerMovesToLeader(t *testing.T, program, script string, env ...string) {
 		lines, urls = append(lines, l), append(urls, l.Addresses()...)
 	}
 	lines[0].Set(far)
-	log := filepath.Join(t.TempDir(), "worker.log")
-	worker := cluster.NewProcess("worker", log, program, append(env, "EDRI_URL="+strings.Join(urls, ",")), script, "work")
-	harness.Must(t, worker.Start())
-	defer func() { t.Logf("the worker has ended: %v\n%s", worker.Kill(), harness.Tail(log)) }()
-	caller, err := client.New(client.Config{Servers: c.URLs()})
-	harness.Must(t, err)
-	defer caller.Close()
-	harness.Must(t, caller.Define(ctx, workflows.Definition{Name: "bench-steps", Version: 1}))
-	run := func() {
-		id, _, err := caller.StartRun(ctx, workflows.Start{Type: "bench-steps", Input: []byte("5")})
-		harness.Must(t, err)
-		if outcome, err := caller.WaitRun(ctx, id); err != nil || string(outcome.Result) != "5" {
-			t.Fatalf("got %+v, %v, want the result 5", outcome, err)
-		}
-	}
+	caller := startBenchWorker(t, c, urls, program, script, env)
+	run := func() { runBenchSteps(t, ctx, caller) }
 
 	run()
 	for _, l := range lines {

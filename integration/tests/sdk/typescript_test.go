@@ -51,6 +51,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		},
 		"lost host":   keepsAttempts,
 		"distance":    movesToLeader,
+		"early turns": playsEarlyTurns,
 		"quiet":       warnsOnlyOfACrash,
 		"check":       isChecked,
 		"faults":      survivesFaults,

@@ -37,8 +37,10 @@ type Worker interface {
 type Copy interface {
 	// Send queues a "turn" or a "look". body is a JSON object with at least one field.
 	Send(kind string, body []byte)
-	// Receive waits for the next answer. It fails once the connection has ended. By then, nothing that
-	// the runner says reaches the cluster.
+	// AcceptEarlyTurn stands for the Send of a turn that the SDK has played early. Any other Send spoils the copy.
+	AcceptEarlyTurn()
+	// Receive waits for the next answer. It fails with ErrWrongEarlyTurn if the copy is spoiled. It also fails
+	// once the connection has ended. By then, nothing that the runner says reaches the cluster.
 	Receive() (*Did, error)
 	// Keep sets how many bytes the machine keeps for this copy. False: one run may not have so many.
 	Keep(bytes int) bool
@@ -61,6 +63,8 @@ type Run interface {
 	ForgetUnclaimed()
 	// Starts returns the open starts of the run's host.
 	Starts() *Starts
+	// Offer sets the early turn that goes to the SDK with the next attempt of the turn's step.
+	Offer(EarlyTurn)
 	// Attempt has the SDK make or continue an attempt. When ctx ends, it asks the SDK to stop, for the
 	// reason that a.Why returns, and waits on. The error is that of ctx.
 	Attempt(ctx context.Context, a *Attempt) (*Result, error)
@@ -92,6 +96,10 @@ type Attempt struct {
 	TraceParent, TraceState string
 	// Origin goes into the events of the attempt's output.
 	Origin runoutput.Origin
+	// Began is the cluster's time at which the attempt began.
+	Began time.Time
+	// Early is the turn that the SDK has played with the result. Read it only after the attempt has succeeded.
+	Early EarlyTurn
 	// Forgotten belongs to the Run.
 	Forgotten bool
 	// Beat takes a heartbeat. It does not wait.

@@ -221,6 +221,8 @@ type Result struct {
 	RetryMs *Ms `json:"retryMs"`
 	// CutOff says that the SDK has stopped the attempt after Attempt.CutOff.
 	CutOff bool `json:"cutOff"`
+	// EarlyUs is the time of the early turn that the SDK plays with this result, in microseconds; 0: it plays none.
+	EarlyUs int64 `json:"earlyUs"`
 }
 
 // HasEffects reports whether the result has a list of effects.

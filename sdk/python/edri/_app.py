@@ -367,9 +367,9 @@ class App(Handlers):
     def _new_worker(self, loop: asyncio.AbstractEventLoop) -> Worker:
         parts: list[Part] = []
         if self._workflows:
-            parts.append(Copies(self._workflows, self._steps, self._stuck_after))
+            copies = Copies(self._workflows, self._steps, self._stuck_after)
             client = StepClient(lambda: Client(cast(Any, self._servers), silence=list(self._scope.silence)))
-            parts.append(Attempts(self._steps, self._middleware, OutputSender(lambda: self._servers), client))
+            parts += [copies, Attempts(self._steps, self._middleware, OutputSender(lambda: self._servers), client, copies)]
         if self._handlers:
             parts.append(Members(self._handlers, self._servers, self._middleware, bool(self._workflows), self._scope))
         if not parts:

@@ -83,6 +83,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	inSDK := a.foreign
 	inSDK.Name, inSDK.EffectID, inSDK.Input, inSDK.Heartbeat = a.Call.Name, EffectID(ctx), input, a.Before
 	inSDK.Memo = a.Memo
+	inSDK.Began = a.began
 	inSDK.CutOff = a.cutOffLimit()
 	inSDK.MaxAttempts = machine.FailsAfter(&a.Call.Options.Retry, run.ErrorInvalid)
 	inSDK.TraceParent, inSDK.TraceState = a.trace.Parent, a.trace.State

@@ -52,6 +52,8 @@ type Driver struct {
 	// caughtOversize is true if a dry run (see oversize.go) has shown that the run does not end because of an
 	// oversized step result. The worker then skips that check until the next commit.
 	caughtOversize bool
+	// playedWrongly is true once an SDK has played a wrong early turn; see foreign_early.go.
+	playedWrongly bool
 }
 
 // NewDriver returns the driver of a run. It needs a machine before it can advance; see Use.

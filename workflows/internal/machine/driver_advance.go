@@ -28,7 +28,7 @@ func (d *Driver) Advance(history func() iter.Seq2[event.Recorded, error]) (_ *ru
 	default:
 		d.callEach(a)
 	}
-	if d.callsAgain() {
+	if d.NoteWrongEarlyTurn() || d.callsAgain() {
 		return nil, true
 	}
 	if slices.ContainsFunc(m.recorder.out, IsStart) && !d.attempts.Pin() {
@@ -112,7 +112,7 @@ func (d *Driver) callOnce(a *run.Advance) {
 	isAgain := len(m.left) > 0
 	// After a refusal, the code gets all inputs at once. Otherwise it could again end before it has seen them.
 	keepsOrder := len(d.front) == 0
-	m.callAt(d.clock.Now())
+	m.callAt(d.takeCallTime())
 	for bytes := 0; m.outcome.halt == nil; {
 		if keepsOrder && d.nextOvertakesUpdate() {
 			isAgain = false

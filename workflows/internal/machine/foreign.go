@@ -50,6 +50,8 @@ type foreignCode struct {
 	// of refused operations.
 	opBytes, outBytes, refusedBytes int
 
+	early foreign.EarlyTurn // the SDK has played it, if this call of the code has its time
+
 	guesses *guesses // nil unless a replay sends predicted inputs to the SDK early
 	trace   *trace   // nil unless commands report their source lines
 }
@@ -113,7 +115,9 @@ func (c *foreignCode) run() {
 			c.guesses.add(t)
 			return
 		}
-		if body := run.MustMarshal(t); !c.wentAhead(body) && m.outcome.halt == nil {
+		if c.takeEarlyTurn(&t) {
+			c.copy.AcceptEarlyTurn()
+		} else if body := run.MustMarshal(t); !c.wentAhead(body) && m.outcome.halt == nil {
 			c.copy.Send("turn", body)
 		}
 		for more := true; more && m.outcome.halt == nil; {

@@ -164,6 +164,9 @@ func (r *heldRun) goOn() {
 			r.resend()
 			return
 		}
+		if r.foreign != nil && !r.session.alwaysReplays {
+			r.foreign.Offer(r.driver.EarlyTurn())
+		}
 		if r.driver.StartAndCancelSteps() {
 			continue
 		}

@@ -52,6 +52,11 @@ func (r *heldRun) query(q *run.Query) {
 	}
 	m := r.driver.Machine()
 	result, err := m.Respond(q.Name, q.Input)
+	if r.driver.NoteWrongEarlyTurn() { // the code has seen a result that is not committed
+		r.driver.Redo()
+		r.session.queryCopy(q)
+		return
+	}
 	r.session.send(run.Reply{Answer: &run.Answer{ID: q.ID, Result: result, Err: err}})
 	if m.Status().Fault != nil {
 		r.release("a query does not give way") // do not block the run for a stuck query

@@ -18,12 +18,17 @@ import { checkValue } from "../values/round-trip.js";
 import { isUnsendable } from "../warnings/refusals.js";
 import { warn } from "../warnings/warnings.js";
 import type { Message } from "../wire.js";
+import type { Copies } from "../workflows/copies.js";
 import type { Attempt, Step } from "../workflows/step-definitions.js";
 import type { Write } from "../types/write.js";
 import { Writes } from "../host/effects.js";
 
 // A step may call heartbeat for each row. Only the last of this time is sent.
 const beatMs = 20;
+
+// A slower step or a larger result gets no early turn. See docs/internals/host-early-turns.md.
+const maxEarlyMs = 1000;
+const maxEarlyLength = 64 << 10;
 
 // The names, codes and classes with which Node, axios, got and generated API clients report an aborted signal.
 const abortNames = new Set<unknown>(["AbortError", "ABORT_ERR", "ERR_CANCELED", "ERR_ABORTED", "APIUserAbortError"]);
@@ -41,6 +46,8 @@ class Kept {
   result?: string;
   beat?: string;
   beatAt = -Infinity;
+  /** The host's offer of an early turn. It ends with the connection, or when the attempt fails. */
+  early?: Message;
   beatTimer?: number;
   /** The next host does not want it. */
   lost = false;
@@ -92,6 +99,7 @@ export class Attempts {
   constructor(
     steps: readonly Step[],
     private readonly link: Link,
+    private readonly copies: Copies,
     private readonly client: Client,
     private readonly judge: Judge,
     private readonly around: readonly Middleware[] = [],
@@ -118,6 +126,7 @@ export class Attempts {
       );
     } else this.#byKey.set(key, kept);
     kept.id = id;
+    kept.early = message.early;
     kept.cutOffMs = message.cutOffMs ?? Infinity;
     this.#byId.set(id, kept);
     if (!attach) return void this.#run(kept, message);
@@ -205,6 +214,7 @@ export class Attempts {
       kept.result = succeeded(value, effects);
     } catch (thrown) {
       takesOutput = false;
+      kept.early = undefined;
       output?.discard();
       try {
         this.#fail(kept, message, thrown, hasReturned && kept.mayHaveEffects);
@@ -278,7 +288,16 @@ export class Attempts {
 
   #report(kept: Kept): void {
     if (kept.id === undefined || kept.result === undefined) return;
-    this.link.send(`{"result":{"id":${kept.id}${kept.result}}}`);
+    const { early, result } = kept;
+    const tookMs = performance.now() - kept.began;
+    if (early && tookMs < maxEarlyMs && result.length < maxEarlyLength && this.copies.mayPlayEarly(early)) {
+      const nowUs = early.nowUs + Math.floor(tookMs * 1000);
+      this.link.send(`{"result":{"id":${kept.id},"earlyUs":${nowUs}${result}}}`);
+      const news = fromJSON(`{"seq":${early.seq}${result}}`);
+      this.copies.turn({ copy: early.copy, now: Math.floor(nowUs / 1000), events: early.events, news: [news] });
+    } else {
+      this.link.send(`{"result":{"id":${kept.id}${result}}}`);
+    }
     this.#byId.delete(kept.id);
     kept.id = undefined;
   }

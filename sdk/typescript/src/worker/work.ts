@@ -66,7 +66,7 @@ async function serve(client: Client, options: WorkOptions, subscriptions: Subscr
   const queues = new QueueLimits(used, setLimits);
   const link = new Link(settings, queues);
   const copies = new Copies(workflows, link, judge.warn, judge.silence);
-  const attempts = new Attempts(steps, link, client, judge, around);
+  const attempts = new Attempts(steps, link, copies, client, judge, around);
   const deliveries = new Deliveries(handlers, link, judge, around);
   const graceMs = milliseconds(options.grace ?? "5s");
   const hello = {

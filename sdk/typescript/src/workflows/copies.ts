@@ -20,6 +20,8 @@ const resolved = Promise.resolve();
  */
 interface Slot {
   copy?: Copy;
+  /** How many turns and looks the copy has got. */
+  received: number;
 }
 
 export class Copies {
@@ -41,9 +43,14 @@ export class Copies {
     if (program) {
       const send = (line: string) => this.#copies.get(id)?.copy === copy && this.link.send(line);
       const copy: Copy = new Copy(id, start, program, send, this.warn, this.link, this.silence);
-      this.#copies.set(id, { copy });
+      this.#copies.set(id, { copy, received: 0 });
     }
     this.#schedule(id, (copy) => copy.play(turn));
+  }
+
+  /** Reports whether the host's offer of an early turn still holds. */
+  mayPlayEarly({ copy, sent }: Message): boolean {
+    return this.#copies.get(copy)?.received === sent;
   }
 
   look(look: Message): void {
@@ -64,8 +71,10 @@ export class Copies {
   }
 
   #schedule(id: number, play: (copy: Copy) => Iterator<void>): void {
-    const copy = this.#copies.get(id)?.copy;
+    const slot = this.#copies.get(id);
+    const copy = slot?.copy;
     if (!copy) return;
+    slot.received++;
     let entered = false;
     setImmediate(() => {
       entered = this.#copies.get(id)?.copy === copy;

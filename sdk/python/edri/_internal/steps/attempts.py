@@ -35,6 +35,7 @@ from ..values.encode_fast import write_scalar
 from ..values.pydantic_unset import keeping_unset
 from ..values.refusals import Unsendable, refusal_in, refusing
 from ..warnings.scope import Scope, Within, set_scope
+from ..workflows.copies import Copies, EarlyTurn
 from ..workflows.declared_errors import Classes, as_failure
 from ..workflows.definitions import Step
 from ..workflows.user_function import Function
@@ -45,6 +46,9 @@ from .threads import StepThreads
 _MAX_HEARTBEAT_BYTES = 64 << 10
 # With more attempts, their results are cheaper in common messages.
 _FEW_ATTEMPTS = 4
+# A slower step or a larger result gets no early turn. See docs/internals/host-early-turns.md.
+_MAX_EARLY_SECONDS = 1
+_MAX_EARLY_BYTES = 64 << 10
 
 _current: contextvars.ContextVar[Attempt] = contextvars.ContextVar("edri.attempt")
 
@@ -94,6 +98,7 @@ class Attempt:
         self._beat_waits = False
         self._result: bytes | None = None  # the fields of the result
         self._asker: tuple[Outbox, int] | None = None
+        self._early: EarlyTurn | None = None
         self._is_among_few = False
         self._cut_off_after: float = step.get("cutOffMs", math.inf) / 1000
         self._is_cut_off = False
@@ -174,8 +179,9 @@ class Attempt:
         self._beat_waits = False
         return b'{"beat":{"id":%d%b}}\n' % (id, self._beat)
 
-    def _attach(self, outbox: Outbox, id: int) -> None:
+    def _attach(self, outbox: Outbox, id: int, early: EarlyTurn | None) -> None:
         with self._lock:
+            self._early = early
             self._asker, self._beat_waits = (outbox, id), False
             if self._beat:
                 outbox.put(self._beat_line(id))
@@ -184,6 +190,11 @@ class Attempt:
     def _report(self) -> None:
         if self._asker and self._result is not None:
             outbox, id = self._asker
+            early, self._early = self._early, None
+            seconds = self._ended - self._began
+            fits = seconds < _MAX_EARLY_SECONDS and len(self._result) < _MAX_EARLY_BYTES
+            if early and fits and self._result.startswith(b'"value"') and early(id, self._result, seconds):
+                return
             put = outbox.put_now if self._is_among_few else outbox.put
             put(b'{"result":{"id":%d,%b}}\n' % (id, self._result))
 
@@ -282,8 +293,14 @@ class Attempts(Part):
     kinds = ("step", "cancel", "forget", "hold", "release")
 
     def __init__(
-        self, steps: Mapping[str, Step[..., Any]], middleware: Sequence[Middleware], sender: OutputSender, client: StepClient
+        self,
+        steps: Mapping[str, Step[..., Any]],
+        middleware: Sequence[Middleware],
+        sender: OutputSender,
+        client: StepClient,
+        copies: Copies,
     ) -> None:
+        self._copies = copies
         self._client = client
         self._sender = sender
         self._steps = steps
@@ -358,7 +375,7 @@ class Attempts(Part):
         begun = self._kept[key] = held or Attempt(message)
         self._asked[id], self._ids[key] = (key, begun), id
         begun._is_among_few = len(self._kept) <= _FEW_ATTEMPTS
-        begun._attach(self._wire.outbox, id)
+        begun._attach(self._wire.outbox, id, self._copies.early_turn(message["early"]) if "early" in message else None)
         if held:
             return
         step = self._steps.get(begun._name)

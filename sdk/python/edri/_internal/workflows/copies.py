@@ -13,7 +13,7 @@ from queue import SimpleQueue
 from typing import Any, TypeVar
 
 from ..._values import Message
-from ..host.app_parts import Outbox, Part, Wire
+from ..host.app_parts import Outbox, Part, Wire, decode_line
 from ..host.link import start_thread
 from ..runtime.interpreter import first_iteration_hook, frame_of_thread
 from ..runtime.interpreter_check import check_interpreter
@@ -29,6 +29,12 @@ from .turns import Dropped
 T = TypeVar("T")
 
 _UNWIND_SECONDS = 1
+
+EarlyTurn = Callable[[int, bytes, float], bool]
+"""Takes an attempt's id, the fields of its result, and its duration in seconds.
+
+If the host's offer still holds, it sends the result, plays the turn with that result, and returns True.
+"""
 
 
 @dataclass(eq=False)
@@ -53,6 +59,7 @@ class Copies(Part):
         self._workflows, self._steps, self._stuck_after = workflows, steps, stuck_after
         self._copies: dict[int, Copy] = {}  # of this connection; the link's thread owns the dict
         self._jobs: SimpleQueue[_Job | None] = SimpleQueue()
+        self._queueing = threading.Lock()  # steps' threads queue early turns
         self._thread: threading.Thread | None = None
         # The job that is played, with the event of its thread's end. Whoever pops it answers it: that thread
         # or the watchdog. They share no lock, since an interrupted thread could leave it held.
@@ -71,8 +78,27 @@ class Copies(Part):
             self._copies[number] = Copy(number, self._workflows[start["workflow"], start["version"]], start, self._wire)
         copy = self._copies.pop(number, None) if kind == "drop" else self._copies.get(number)
         if copy:
-            copy.unwanted = copy.unwanted or kind == "drop"
-            self._jobs.put(_Job(kind, copy, message, self._wire.outbox))
+            with self._queueing:
+                copy.unwanted = copy.unwanted or kind == "drop"
+                copy.received += 1
+                self._jobs.put(_Job(kind, copy, message, self._wire.outbox))
+
+    def early_turn(self, offer: Message) -> EarlyTurn | None:
+        """Takes the host's offer. Call it on the link's thread, because another connection has other copies."""
+        copy = self._copies.get(offer["copy"])
+        return partial(self._play_early, copy, offer, self._wire.outbox) if copy else None
+
+    def _play_early(self, copy: Copy, offer: Message, outbox: Outbox, id: int, result: bytes, seconds: float) -> bool:
+        now_us = offer["nowUs"] + int(seconds * 1e6)
+        _, news = decode_line(b'{"news":{"seq":%d,%b}}' % (offer["seq"], result))
+        turn = {"now": now_us // 1000, "events": offer["events"], "news": [news]}
+        with self._queueing:
+            if copy.received != offer["sent"]:
+                return False
+            copy.received += 1
+            outbox.put(b'{"result":{"id":%d,"earlyUs":%d,%b}}\n' % (id, now_us, result))
+            self._jobs.put(_Job("turn", copy, turn, outbox))
+        return True
 
     def disconnected(self) -> None:
         for number in list(self._copies):

@@ -85,6 +85,8 @@ class Copy(Loop):
         """The large inputs of the open steps, by the numbers of the operations."""
         self.unwanted = False
         """The host has dropped the copy, so its waiting turns are skipped."""
+        self.received = 0
+        """How many turns, looks and drops the copy has got."""
         self.mailbox: dict[str, deque[Any]] = {}
         self.delivered: dict[str, int] = {}
         """How many signals of each name have reached the mailbox."""
