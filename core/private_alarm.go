@@ -3,14 +3,15 @@ package core
 // PrivateAlarm is an alarm that quotes users' data, such as a run's id, a key, an address or an error.
 // The right to read the cluster's status is not enough to see that data.
 type PrivateAlarm struct {
-	// Text is the full message. It is logged, and shown to callers who may read the object that the fields
-	// Object and Name identify.
+	// Text is the full message. It is shown to callers who may read the object that the fields Object and Name identify.
 	Text   string
 	Object Object
 	Name   string
 	// Public is the message for callers who may not see Text. It may contain the object's name and counts.
 	// Callers who neither operate the cluster nor have any right on the object get no message.
 	Public string
+	// Logged replaces Text in the node's log. Set it if Text quotes users' data, because no erasure reaches a log.
+	Logged string
 }
 
 // AlarmAbout returns an alarm that names an object, and quotes no other data.

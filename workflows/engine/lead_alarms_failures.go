@@ -135,6 +135,7 @@ func (in incident) alarm(first string, example failures.Unresolved) core.Private
 		first += ", in step " + example.Step
 	}
 	a.Text = fmt.Sprintf("%s. The first is %s, with the error: %s", a.Public, first, gist.Error(example.Error))
+	a.Logged = fmt.Sprintf("%s. The first is %s, with an error of the type %s", a.Public, first, example.ErrorType)
 	if example.Blamed {
 		a.Text += ". The step probably kills its worker, for example by using up its memory"
 	}

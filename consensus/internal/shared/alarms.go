@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"cmp"
 	"log/slog"
 	"maps"
 	"slices"
@@ -35,7 +36,7 @@ func (a *Alarms) RaisePrivate(subject string, alarm core.PrivateAlarm) {
 	a.active[subject] = alarm
 	a.mu.Unlock()
 	if !holds {
-		a.logger.Error("alarm", "subject", subject, "alarm", alarm.Text)
+		a.logger.Error("alarm", "subject", subject, "alarm", cmp.Or(alarm.Logged, alarm.Text))
 	}
 }
 

@@ -98,8 +98,9 @@ func (a *alarms) checkStuck(now int64) error {
 				return err
 			}
 			told = append(told, stuckAlarm+q.Config.Name)
+			public := q.stuckSince() + "; " + q.tellMembers()
 			core.PrivateAlarm{
-				Text: q.stuckSince() + what + "; " + q.tellMembers(), Public: q.stuckSince() + "; " + q.tellMembers(),
+				Text: q.stuckSince() + what + "; " + q.tellMembers(), Public: public, Logged: public,
 				Object: core.Subscriptions, Name: q.Config.Name,
 			}.Raise(a.node, told[len(told)-1])
 		}
