@@ -121,6 +121,9 @@ func (v *View) WithPurged() *View {
 	return &View{snapshot: &all}
 }
 
+// IsPurgedEvent reports whether the event at p was purged by its position, and not by a rule or a purge of its stream.
+func (v *View) IsPurgedEvent(p event.Position) bool { return v.snapshot.purges.HasEvent(p) }
+
 // CheckShown returns *event.Error compacted if v hides a record of WithPurged.
 func (v *View) CheckShown(r *Record) error {
 	_, err := v.unlessPurged(*r, nil)

@@ -86,7 +86,7 @@ func (r *Leader) describe(v *core.View, s views.Subscription) (Info, error) {
 	if err != nil {
 		return info, err
 	}
-	if info.Dead, err = views.DeadCount(v, s.ID, maxDeadCount); err != nil || info.Oldest == 0 {
+	if info.Dead, err = views.DeadCount(v, &s, maxDeadCount); err != nil || info.Oldest == 0 {
 		return info, err
 	}
 	rec, err := v.Journal().Get(info.Oldest)

@@ -181,7 +181,7 @@ func TestABacklogIsNotCounted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dead, err := views.DeadCount(v, sub.ID, 100)
+	dead, err := views.DeadCount(v, &sub, 100)
 	if err != nil || pending+dead > 5*3 {
 		t.Errorf("%d pending and %d dead after 5 leaders with 3 credits each, %v", pending, dead, err)
 	}

@@ -99,13 +99,27 @@ func isDeliverable(v *core.View, s *Subscription, p event.Position, now int64) (
 	return !known || r.State == RequestOpen && now < r.Deadline || mayGetLateResponse, nil
 }
 
-// DeadCount returns the number of a subscription's dead letters. It stops counting at the given maximum.
-func DeadCount(v *core.View, id uint64, most int) (int, error) {
-	it := v.Scan(rows.Table, rows.EventKey(rows.KindDead, id, 0), rows.EventsEnd(rows.KindDead, id), false)
+// maxDeadRead is how many events DeadCount reads to learn whether their streams were purged.
+const maxDeadRead = 100
+
+// DeadCount returns the number of a subscription's dead letters. It looks at no more than the given maximum. It leaves
+// out those whose events were purged, because nothing can be done for them, unless they hold back other events.
+func DeadCount(v *core.View, s *Subscription, most int) (n int, _ error) {
+	it := v.Scan(rows.Table, rows.EventKey(rows.KindDead, s.ID, 0), rows.EventsEnd(rows.KindDead, s.ID), false)
 	defer it.Close()
-	n := 0
-	for n < most && it.Next() {
-		n++
+	journal := v.Journal()
+	for seen := 0; seen < most && it.Next(); seen++ {
+		p := rows.PositionOf(it.Key())
+		purged := journal.IsPurgedEvent(p)
+		if !purged && seen < maxDeadRead {
+			rec, err := journal.WithPurged().Get(p)
+			// An erased event has no stream any more. It was purged if retention has not come that far.
+			purged = err == nil && p <= journal.PurgedThrough(rec.Stream) ||
+				event.CodeOf(err) == event.CodeCompacted && p >= journal.First() && p > journal.Ruled()
+		}
+		if !purged || s.Config.OnDead == event.OnDeadHold {
+			n++
+		}
 	}
 	return n, it.Err()
 }
