@@ -166,7 +166,7 @@ func TestTheDataOfARunAndItsResetsGoesWithTheLastOfThem(t *testing.T) {
 	}
 }
 
-func TestEachRunOfAChainTakesItsDataAndEarlierLateOutputAlong(t *testing.T) {
+func TestEachRunOfAChainTakesItsDataAndItsLateOutputAlong(t *testing.T) {
 	t.Parallel()
 	p, _ := setupNewCluster(t)
 	first := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -178,7 +178,7 @@ func TestEachRunOfAChainTakesItsDataAndEarlierLateOutputAlong(t *testing.T) {
 	stale, _ := p.nextPurge(new(retention.Sweep))
 	p.sweep()
 	equal(t, "history", p.left("run/o-1"), "3")
-	equal(t, "output", p.left("output/o-1"), "2 3")
+	equal(t, "output", p.left("output/o-1"), "2")
 
 	p.endAndDelete("o-1")
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -191,7 +191,7 @@ func TestEachRunOfAChainTakesItsDataAndEarlierLateOutputAlong(t *testing.T) {
 func TestLateOutputIsPurgedInEveryOrderOfDeletions(t *testing.T) {
 	t.Parallel()
 	// a and b delete the first and the second run, w writes output of the first, and s sweeps.
-	for _, order := range []string{"wasbs", "wbsas", "wabs", "wbas", "bwas", "bswas", "abws", "aswbs"} {
+	for _, order := range []string{"wasbs", "wbsas", "wabs", "wbas", "bwas", "bswas", "abws", "aswbs", "absws", "basws", "bsasws"} {
 		p, _ := setupNewCluster(t)
 		numbers := map[rune]uint64{}
 		for _, name := range "ab" {
@@ -214,6 +214,32 @@ func TestLateOutputIsPurgedInEveryOrderOfDeletions(t *testing.T) {
 		}
 		equal(t, order+": output", p.left("output/o-1"), "")
 	}
+}
+
+func TestANewLeaderPurgesLateOutputAndSparesOtherOutput(t *testing.T) {
+	t.Parallel()
+	p, _ := setupNewCluster(t)
+	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	p.endAndDelete("o-1")
+	p.sweep()
+	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	p.Apply(core.SettingCommit(core.SettingKeepRunHistory, 1, 0))
+	p.begin(&edriv1.StartRun{Id: "kept", Type: "order"})
+	p.endAndDelete("kept")
+	p.Apply(core.PurgeCommit("run/kept", 3, p.Core.Meta().Mark.Last, 0))
+	equal(t, "the history whose stream is purged", p.left("run/kept"), "")
+	for _, try := range []string{"a", "b"} {
+		p.output("o-1", 1, "late "+try)
+		p.output("o-1", 3, "open "+try)
+		p.output("kept", 1, "kept "+try)
+		p.output("imported", 1, "imported "+try)
+		p.Reopen()
+		equal(t, "commits", p.sweep(), 1)
+	}
+	for stream, want := range map[string]string{"output/o-1": "2 4", "output/kept": "1 2", "output/imported": "1 2"} {
+		equal(t, stream, p.left(stream), want)
+	}
+	equal(t, "commits of the next round", p.sweep(), 0)
 }
 
 func TestRetentionKeepsTheHistoryOfADeletedRunUntilTheSweep(t *testing.T) {

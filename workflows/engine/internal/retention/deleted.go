@@ -114,6 +114,8 @@ type Purge struct {
 	list  []byte   // see core.View.PurgeList
 	types []byte   // see core.LastOfTypes
 	done  []uint64 // the first positions of the families that have no data left afterwards
+	// checked is the position up to which no late output is left afterwards, or 0.
+	checked uint64
 }
 
 func (o *Purge) encode() []byte {
@@ -121,7 +123,7 @@ func (o *Purge) encode() []byte {
 	for _, first := range o.done {
 		body = wire.AppendUint(body, 3, first)
 	}
-	return body
+	return wire.AppendUint(body, 4, o.checked)
 }
 
 // DecodePurge decodes the operation purge_run_data.
@@ -133,6 +135,8 @@ func DecodePurge(b []byte) (o Purge, _ error) {
 			f.SetBytes(&o.list)
 		case f.Number == 2:
 			f.SetBytes(&o.types)
+		case f.Number == 4:
+			f.SetUint64(&o.checked)
 		case f.Number != 3:
 			f.Unknown()
 		case f.WantVarint():
@@ -154,6 +158,9 @@ func ApplyPurge(tx *core.Tx, o Purge) ([]byte, error) {
 			tx.Unpin(f.first, duePin(f.id))
 			tx.Delete(familyKey(familyDue, f.first))
 		}
+	}
+	if o.checked != 0 {
+		tx.Put(checkedKey, binary.BigEndian.AppendUint64(nil, o.checked))
 	}
 	if err := tx.NotePurged(o.types); err != nil {
 		return nil, err

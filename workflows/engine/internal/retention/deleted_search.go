@@ -44,13 +44,14 @@ type dataSearch struct {
 	related                          core.Related
 	types                            core.LastOfTypes
 	open                             map[uint64]event.Position // the requests without a response, by sequence number
+	gone                             map[event.Position]string // the correlation ids of the open requests that have left the disks
 	end                              event.Position            // later history events belong to other runs
 }
 
 func newDataSearch(v *core.View, f family, maxOutput int) *dataSearch {
 	return &dataSearch{
 		family: f, view: v, journal: v.Journal().WithPurged(), maxOutput: maxOutput, end: f.through,
-		types: core.LastOfTypes{}, open: map[uint64]event.Position{},
+		types: core.LastOfTypes{}, open: map[uint64]event.Position{}, gone: map[event.Position]string{},
 	}
 }
 
@@ -85,6 +86,9 @@ func (s *dataSearch) foundByHistory() ([]event.Position, error) {
 
 // dependents returns what other machines have for the events found so far.
 func (s *dataSearch) dependents() (list []event.Position, _ error) {
+	if err := s.searchOrphans(); err != nil {
+		return nil, err
+	}
 	s.related.Unanswered = append(s.related.Unanswered, slices.Sorted(maps.Values(s.open))...)
 	found, err := s.view.DependentsOf(s.related)
 	for _, p := range found {
@@ -182,10 +186,14 @@ func (s *dataSearch) addResponse(h *event.Header) error {
 	}
 	return s.takeAt(&s.responses, p, func(rec *log.Record) bool {
 		r, err := event.ScanHeader(rec.Event)
-		if err != nil || string(r.Kind) != event.KindResponse || rec.Cause != request {
+		// A response has no cause if it was committed without an acknowledgement.
+		correlation, isGone := s.gone[request]
+		answers := rec.Cause == request || isGone && rec.Cause == 0 && string(r.Correlation) == correlation
+		if err != nil || string(r.Kind) != event.KindResponse || !answers {
 			return false
 		}
 		delete(s.open, seq)
+		delete(s.gone, request)
 		return true
 	})
 }
@@ -193,19 +201,50 @@ func (s *dataSearch) addResponse(h *event.Header) error {
 // addRequest takes the request that a history event records. Apply appends it directly after that event, unless a retry
 // has kept an earlier request.
 func (s *dataSearch) addRequest(sent *log.Record, h *event.Header) error {
-	seq := jsonread.NumberOf(h.Data, "seq")
-	return s.takeAt(&s.requests, sent.Position+1, func(rec *log.Record) bool {
+	p := sent.Position + 1
+	switch rec, err := s.journal.Get(p); event.CodeOf(err) {
+	case "":
 		r, err := event.ScanHeader(rec.Event)
 		if err != nil || rec.Stamp != sent.Stamp || string(r.Kind) != event.KindRequest ||
 			string(r.Type) != jsonread.TextIn(h.Data, "name") || !bytes.HasPrefix(r.Source, []byte(run.SourceOf(""))) {
-			return false
+			return nil
 		}
-		if earlier, ok := s.open[seq]; ok {
-			s.related.Unanswered = append(s.related.Unanswered, earlier)
+		s.take(&s.requests, &rec)
+	case event.CodeCompacted: // only its position still leads to its responses
+		s.gone[p] = string(h.Correlation)
+	case event.CodeNotFound:
+		return nil
+	default:
+		return err
+	}
+	seq := jsonread.NumberOf(h.Data, "seq")
+	if earlier, ok := s.open[seq]; ok {
+		s.related.Unanswered = append(s.related.Unanswered, earlier)
+	}
+	s.open[seq] = p
+	return nil
+}
+
+// searchOrphans takes the responses that the run has not read, and whose requests have left the disks.
+func (s *dataSearch) searchOrphans() error {
+	for _, correlation := range slices.Compact(slices.Sorted(maps.Values(s.gone))) {
+		q := log.Query{Correlation: correlation, To: s.view.Mark.Last}
+		q.From = max(s.first, s.view.Journal().Begin(q))
+		r := s.view.Journal().Read(q)
+		for r.Next() {
+			rec := r.Record()
+			h, err := event.ScanHeader(rec.Event)
+			if _, isGone := s.gone[rec.Cause]; isGone && err == nil && string(h.Kind) == event.KindResponse {
+				s.take(&s.responses, &rec)
+			}
 		}
-		s.open[seq] = rec.Position
-		return true
-	})
+		err := r.Err()
+		r.Close()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // searchOutput takes the output of the family's steps. Users may append other events to the same stream.
@@ -245,13 +284,22 @@ func (s *dataSearch) isGone(start event.Revision) (bool, error) {
 	if s.has(start) {
 		return true, nil
 	}
-	p, err := s.view.Journal().Find(run.HistoryStream(s.id), start, s.view.Mark.Last)
+	p, err := startOfHistory(s.view, run.HistoryStream(s.id), start)
 	if p == 0 || err != nil {
-		return true, err
-	}
-	if rec, err := s.view.Journal().Get(p); rec.Revision != start || err != nil {
 		return true, err
 	}
 	due, err := s.view.Get(rows.Table, familyKey(familyDue, p))
 	return due != nil, err
+}
+
+// startOfHistory returns the position of a history's first event, or 0 if that event is deleted.
+func startOfHistory(v *core.View, stream string, start event.Revision) (event.Position, error) {
+	p, err := v.Journal().Find(stream, start, v.Mark.Last)
+	if p == 0 || err != nil {
+		return 0, err
+	}
+	if rec, err := v.Journal().Get(p); rec.Revision != start || err != nil {
+		return 0, err
+	}
+	return p, nil
 }

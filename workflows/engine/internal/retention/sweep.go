@@ -9,7 +9,9 @@ import (
 // Sweep plans the purges of deleted runs' data on the leader. It goes round through the due families, so that those
 // for which it must wait do not delay the others. The zero value is ready.
 type Sweep struct {
-	from event.Position // the first position of the family with which the next batch begins
+	from    event.Position // the first position of the family with which the next batch begins
+	late    lateOutput
+	isSwept bool // the round has passed the last family, and late output is next
 }
 
 // batched has the events of a family that fit into a batch.
@@ -21,8 +23,18 @@ type batched struct {
 }
 
 // Next returns the body of the next purge_run_data, or nil if a batch has nothing to purge yet. It also reports whether
-// more families follow in this round. The current time (now) is in nanoseconds since 1970.
+// more batches follow in this round. The current time (now) is in nanoseconds since 1970.
 func (s *Sweep) Next(v *core.View, now int64) (body []byte, more bool, err error) {
+	if s.isSwept {
+		s.isSwept = false // the families have their turn between the batches of a long search
+		return s.late.next(v, now)
+	}
+	body, more, err = s.nextFamilies(v, now)
+	s.isSwept = !more
+	return body, err == nil, err
+}
+
+func (s *Sweep) nextFamilies(v *core.View, now int64) (body []byte, more bool, err error) {
 	batch, next, err := readBatch(v, s.from)
 	if err != nil {
 		return nil, false, err
@@ -45,7 +57,7 @@ func (s *Sweep) Next(v *core.View, now int64) (body []byte, more bool, err error
 
 // readBatch searches the due families from a position on. It returns where to go on, or 0 after the last family.
 func readBatch(v *core.View, from event.Position) (batch []batched, next event.Position, _ error) {
-	it := v.Scan(rows.Table, familyKey(familyDue, from), []byte{rows.KindDeleted + 1}, false)
+	it := v.Scan(rows.Table, familyKey(familyDue, from), checkedKey, false)
 	defer it.Close()
 	for room := core.MaxPurgeList; it.Next(); {
 		f, err := parseFamily(it.Key(), it.Value())

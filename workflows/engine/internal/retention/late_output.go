@@ -1,0 +1,116 @@
+package retention
+
+import (
+	"encoding/binary"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/format/runoutput"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// A step may outlast its run, and write output after the run's data was purged. Output is an ordinary append, which
+// apply cannot refuse. So the leader follows all output, and purges what belongs to a purged history.
+//
+//	'V' 2     BE8 position up to which the output is checked
+var checkedKey = []byte{rows.KindDeleted, familyDue + 1}
+
+// lateOutput plans the purges of late output on the leader. The zero value is ready.
+type lateOutput struct {
+	checked event.Position // is ahead of the stored position
+	unsaved int            // the events that a new leader would read again
+}
+
+// next is like Sweep.Next. No purge of a history may be under way, because output that it has missed would pass the check.
+func (l *lateOutput) next(v *core.View, now int64) (body []byte, more bool, _ error) {
+	row, err := v.Get(rows.Table, checkedKey)
+	if err != nil || v.Feature < feature.RunsTakeData {
+		return nil, false, err
+	}
+	if row != nil {
+		l.checked = max(l.checked, event.Position(binary.BigEndian.Uint64(row)))
+	}
+	late, through, err := l.search(v)
+	if err != nil {
+		return nil, false, err
+	}
+	l.checked, more = through, through < v.Mark.Last
+	if len(late.positions) > 0 {
+		l.checked = late.positions[0] - 1 // until the purge is committed
+		if held, err := isHeld(v, late.positions, now); held || err != nil {
+			return nil, false, err
+		}
+	} else if l.unsaved < core.MaxPurgeList {
+		return nil, false, nil
+	}
+	o, _, err := planBatch(v, []batched{late})
+	if err != nil {
+		return nil, false, err
+	}
+	o.checked, l.unsaved = uint64(through), 0
+	return o.encode(), more, nil
+}
+
+// search reads the next output events, and returns the late ones and the position that it has reached.
+func (l *lateOutput) search(v *core.View) (late batched, through event.Position, _ error) {
+	late.types = core.LastOfTypes{}
+	q := log.Query{StreamPrefix: runoutput.StreamPrefix, Types: []string{runoutput.TypePart, runoutput.TypeDone}, To: v.Mark.Last}
+	if q.From = max(l.checked+1, v.Journal().Begin(q)); q.From > q.To {
+		return late, q.To, nil
+	}
+	r := v.Journal().Read(q)
+	defer r.Close()
+	purged := map[string]bool{} // by try
+	for read := 1; r.Next(); read++ {
+		rec := r.Record()
+		e, err := event.DecodeEvent(rec.Event)
+		if err != nil {
+			return late, 0, err
+		}
+		try, _, _ := strings.Cut(e.ID, "/")
+		key := rec.Stream + "\x00" + try
+		if _, known := purged[key]; !known {
+			if purged[key], err = hasPurgedHistory(v, &rec, &e); err != nil {
+				return late, 0, err
+			}
+		}
+		if purged[key] {
+			late.positions = append(late.positions, rec.Position)
+			late.types.Add(&rec)
+		}
+		l.unsaved++
+		if read == core.MaxPurgeList {
+			return late, rec.Position, nil
+		}
+	}
+	return late, q.To, r.Err()
+}
+
+// hasPurgedHistory reports whether an event is output of a run whose history the sweep or an owner's erasure has purged.
+// Only these two purge a history by position. If a rule or a purge of the stream may have deleted the history instead,
+// the cluster may keep the output. If the id has a later run in that case, the sweep of that run takes the output.
+func hasPurgedHistory(v *core.View, rec *log.Record, e *event.Event) (bool, error) {
+	d, ok := runoutput.Parse(e)
+	if !ok {
+		return false, nil
+	}
+	head, err := v.Stream(run.HistoryStream(strings.TrimPrefix(rec.Stream, runoutput.StreamPrefix)))
+	start := d.Origin.History[0][0]
+	if event.CodeOf(err) == event.CodeNotFound || err == nil && start > head.Revision {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	journal := v.Journal()
+	onlyByPosition := journal.Begin(log.Query{Stream: head.Name, Types: []string{run.HistoryPrefix + run.KindStarted}}) == 1
+	if !onlyByPosition && (rec.Position < head.Position || !journal.IsPurgedEvent(head.Position)) {
+		return false, nil
+	}
+	readable, err := startOfHistory(v, head.Name, start)
+	return readable == 0, err
+}
