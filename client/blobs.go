@@ -50,8 +50,8 @@ var _ blobio.Cluster = (*Client)(nil)
 // PutBlob streams the content into a blob, whose id is NAME/SHA256. The blob appears whole or not at all, and the put
 // goes on if a node fails.
 //
-// Putting the same name and content again returns the existing blob, and renews its TTL. The error is exists if that
-// blob has another kind of lifetime. It is too_large above 1 GiB, and quota_exceeded if the cluster's blobs are full.
+// Putting the same name and content again returns the existing blob, which then lives as long as any of its puts has
+// asked for. The error is too_large above 1 GiB, and quota_exceeded if the cluster's blobs are full.
 func (c *Client) PutBlob(ctx context.Context, name string, content io.Reader, o BlobOptions) (Blob, error) {
 	return blobio.Put(ctx, &blobStore{cluster: &c.cluster}, name, content, o)
 }

@@ -271,15 +271,13 @@ func TestAnUploadIsDeletedAnHourAfterItsLastWrite(t *testing.T) {
 	n.want(n.store.Write(ctx, upload, 3, []byte{1}), event.CodeNotFound)
 }
 
-func TestARepeatRenewsTheTTLAndKeepsTheKindOfLifetime(t *testing.T) {
+func TestARepeatRenewsTheTTL(t *testing.T) {
 	n := setup(t)
 	data := content(10)
 	id := n.put("doc", data, blob.Options{TTL: 2 * time.Hour})
 	n.pass(time.Hour)
 	n.put("doc", nil, blob.Options{TTL: 2 * time.Hour, SHA256: digest(data)})
 	n.put("doc", data, blob.Options{TTL: time.Second})
-	_, err := n.try("doc", data, blob.Options{})
-	n.want(err, event.CodeExists)
 	n.pass(119 * time.Minute)
 	n.wantBlob(id, data)
 	n.pass(time.Minute)
@@ -291,6 +289,71 @@ func TestARepeatRenewsTheTTLAndKeepsTheKindOfLifetime(t *testing.T) {
 	n.put("doc", data, blob.Options{})
 	n.pass(2 * time.Hour)
 	n.wantOnly(data)
+}
+
+func TestABlobLivesAsLongAsAnyOfItsPutsHasAskedFor(t *testing.T) {
+	n := setup(t)
+	data := content(10)
+	// t is a ttl, a and b are runs, and - is no lifetime.
+	options := map[rune]blob.Options{'t': {TTL: time.Hour}, 'a': {WithRun: "a"}, 'b': {WithRun: "b"}, '-': {}}
+	for _, puts := range []string{"tab", "bat", "atb", "t-", "ab-", "-tab"} {
+		for _, ends := range []string{"tab", "bat", "atb"} {
+			n.runs["a"], n.runs["b"] = true, true
+			var id string
+			for _, kind := range puts {
+				id = n.put("doc", data, options[kind])
+			}
+			for _, kind := range ends {
+				n.wantBlob(id, data)
+				if kind == 't' {
+					n.pass(time.Hour)
+					continue
+				}
+				n.runs[string(kind)] = false
+				n.want(n.Propose(t.Context(), freeRunID, []byte{byte(kind)}), "")
+				n.pass(0)
+			}
+			if strings.Contains(puts, "-") {
+				n.wantBlob(id, data)
+				n.want(n.commit(core.SettingCommit(core.SettingRetentionEvents, 1000, 0)), event.CodeInvalid)
+				n.want(n.store.Delete(t.Context(), id), "")
+			}
+			n.wantOnly()
+		}
+	}
+	v := n.View()
+	defer v.Close()
+	it := v.Scan("blobs", nil, []byte("t"), false)
+	defer it.Close()
+	if it.Next() {
+		t.Errorf("the row %q is left", it.Key())
+	}
+	n.want(n.commit(core.SettingCommit(core.SettingRetentionEvents, 1000, 0)), "")
+}
+
+func TestAStalledUploadGivesWayOnlyToAPutOfItsNameThatNeedsTheRoom(t *testing.T) {
+	n, ctx := setup(t), t.Context()
+	data := content(2 * blob.ChunkBytes)
+	n.want(n.store.SetQuota(ctx, 3*blob.ChunkBytes), "")
+	for _, size := range []int64{int64(len(data)), 0} {
+		_, err := n.store.Begin(ctx, upload, blob.Options{Size: int64(len(data))})
+		n.want(err, "")
+		n.want(n.store.Write(ctx, upload, 0, data[:blob.ChunkBytes]), "")
+		refused := func(name string, size int64) {
+			t.Helper()
+			_, err := n.try(name, data, blob.Options{Size: size})
+			n.want(err, event.CodeQuotaExceeded)
+		}
+		refused("doc", size) // the upload is still under way
+		n.pass(10 * time.Second)
+		refused("other", size)
+		refused("doc", 4*blob.ChunkBytes)
+		n.want(n.store.Delete(ctx, n.put("doc", data[:1], blob.Options{Size: 1})), "")
+		n.want(n.store.Write(ctx, upload, 0, data[:blob.ChunkBytes]), "") // which shows that it is still there
+		id := n.put("doc", data, blob.Options{Size: size})
+		n.wantOnly(data)
+		n.want(n.store.Delete(ctx, id), "")
+	}
 }
 
 func TestBlobsEndWithTheLastRunOfTheirID(t *testing.T) {

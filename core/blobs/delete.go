@@ -1,15 +1,17 @@
 package blobs
 
 import (
+	"math"
 	"strings"
+	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 )
 
-// maxDeletedPerFire bounds the work of one timer for a run's blobs.
-const maxDeletedPerFire = 100
+// maxDeletedAtOnce bounds the work of one timer or operation.
+const maxDeletedAtOnce = 100
 
 func (m *Machine) deleteKey(tx *core.Tx, key string) error {
 	e, err := readEntry(tx, key)
@@ -31,11 +33,8 @@ func (m *Machine) delete(tx *core.Tx, e *entry) error {
 	if err := changeAges(tx, func() { tx.Delete(e.ageKey()) }); err != nil {
 		return err
 	}
-	if e.timer != (timers.Timer{}) {
-		m.timers.Cancel(tx, e.timer)
-	}
-	if e.isBlob() && e.withRun != "" {
-		tx.Delete([]byte(runPrefix(e.withRun) + e.id()))
+	if err := m.dropLifetime(tx, e); err != nil {
+		return err
 	}
 	tx.Delete([]byte(e.key))
 	positions := make([]event.Position, len(chunks))
@@ -44,6 +43,45 @@ func (m *Machine) delete(tx *core.Tx, e *entry) error {
 		positions[i] = c.position
 	}
 	tx.PurgeEvents(positions...)
+	return nil
+}
+
+func (m *Machine) cancelTimer(tx *core.Tx, e *entry) {
+	if e.timer != (timers.Timer{}) {
+		m.timers.Cancel(tx, e.timer)
+	}
+}
+
+// dropLifetime removes an entry's timer and runs. It does not store the entry.
+func (m *Machine) dropLifetime(tx *core.Tx, e *entry) error {
+	m.cancelTimer(tx, e)
+	e.lifetime, e.timer = lifetime{}, timers.Timer{}
+	keys, err := keysUnder(tx, e.holderPrefix(), "", math.MaxInt)
+	for _, key := range keys {
+		dropHolder(tx, e, strings.TrimPrefix(key, e.holderPrefix()))
+	}
+	return err
+}
+
+func dropHolder(tx *core.Tx, e *entry, run string) {
+	tx.Delete([]byte(e.holderPrefix() + run))
+	tx.Delete([]byte(runPrefix(run) + e.id()))
+}
+
+// shorten stores a blob with what is left of its lifetime, or deletes it if nothing is left.
+func (m *Machine) shorten(tx *core.Tx, e *entry, ttl time.Duration) error {
+	keys, err := keysUnder(tx, e.holderPrefix(), "", 1)
+	if err != nil {
+		return err
+	}
+	if len(keys) == 0 && ttl == 0 {
+		return m.delete(tx, e)
+	}
+	e.lifetime = lifetime{ttl: ttl}
+	if len(keys) > 0 {
+		e.withRun = strings.TrimPrefix(keys[0], e.holderPrefix())
+	}
+	tx.Put([]byte(e.key), e.encode())
 	return nil
 }
 
@@ -87,7 +125,8 @@ func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 		m.saveUntil(tx, e, until) // the upload was written since the timer was set
 		return nil
 	}
-	return m.delete(tx, e)
+	e.timer = timers.Timer{}
+	return m.shorten(tx, e, 0)
 }
 
 func (m *Machine) deleteOfRun(tx *core.Tx, id string) error {
@@ -95,12 +134,17 @@ func (m *Machine) deleteOfRun(tx *core.Tx, id string) error {
 	if exists, err := m.runs.Exists(tx, id); exists || err != nil {
 		return err
 	}
-	keys, err := keysUnder(tx, runPrefix(id), "", maxDeletedPerFire)
+	keys, err := keysUnder(tx, runPrefix(id), "", maxDeletedAtOnce)
 	if err != nil {
 		return err
 	}
 	for _, key := range keys {
-		if err := m.deleteKey(tx, kindBlob+strings.TrimPrefix(key, runPrefix(id))); err != nil {
+		e, err := readEntry(tx, kindBlob+strings.TrimPrefix(key, runPrefix(id)))
+		if err != nil {
+			return err
+		}
+		dropHolder(tx, e, id)
+		if err := m.shorten(tx, e, e.ttl); err != nil {
 			return err
 		}
 	}

@@ -20,5 +20,6 @@
 //	c | BE8 number | BE4 index   a chunk of the entry with that number: uvarint position, uvarint size
 //	o | BE8 floor | BE8 number   the entries by age: the name
 //	r | run id | 0 | id          the blobs that live as long as a run
+//	h | BE8 number | run id      the same, by blob
 //	t                            see totals
 package blobs

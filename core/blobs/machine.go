@@ -26,8 +26,8 @@ type Machine struct {
 type Runs struct {
 	// Exists reports whether a run has the id.
 	Exists func(tx *core.Tx, id string) (bool, error)
-	// Ancestors returns the ids of the runs above the child with the id.
-	Ancestors func(tx *core.Tx, id string) ([]string, error)
+	// Ancestors returns the ids of the runs above the child after which a blob is named.
+	Ancestors func(tx *core.Tx, name string) ([]string, error)
 }
 
 // New returns the machine.

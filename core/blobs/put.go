@@ -2,6 +2,7 @@ package blobs
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -12,6 +13,8 @@ import (
 const (
 	// maxIdle is how long an upload may go without a write.
 	maxIdle = time.Hour
+	// stalledAfter is how long an upload may go without a write, before it gives way to another with its name.
+	stalledAfter = 10 * time.Second
 	// maxChunks is the number of chunks in the largest blob.
 	maxChunks = blob.MaxBytes / blob.ChunkBytes
 )
@@ -31,15 +34,51 @@ func (m *Machine) begin(tx *core.Tx, o *op) error {
 			return err
 		}
 	}
-	if err := recount(tx, nil, e); err != nil {
+	if e.ancestors, err = m.runs.Ancestors(tx, o.Name); err != nil {
 		return err
 	}
-	if e.ancestors, err = m.runs.Ancestors(tx, o.Name); err != nil {
+	if err := m.makeRoom(tx, o); err != nil {
+		return err
+	}
+	if err := recount(tx, nil, e); err != nil {
 		return err
 	}
 	e.number, e.floor, e.stamp = tx.Incarnation(), tx.Position()+1, tx.Now()
 	m.saveUntil(tx, e, e.stamp+int64(maxIdle))
 	return changeAges(tx, func() { tx.Put(e.ageKey(), []byte(o.Name)) })
+}
+
+// makeRoom deletes the stalled uploads with the name of a new upload, if that one fits only without them. They are
+// probably earlier tries of a program that was killed. The new upload cannot be refused after a deletion.
+func (m *Machine) makeRoom(tx *core.Tx, o *op) error {
+	prefix := kindUpload + o.Name + "/"
+	keys, err := keysUnder(tx, prefix, "", maxDeletedAtOnce)
+	if err != nil {
+		return err
+	}
+	var stalled []*entry
+	var held int64
+	for _, key := range keys {
+		e, err := readEntry(tx, key)
+		if err != nil {
+			return err
+		}
+		if !strings.Contains(key[len(prefix):], "/") && tx.Now()-e.stamp >= int64(stalledAfter) {
+			stalled = append(stalled, e)
+			held += max(e.size, e.reserved)
+		}
+	}
+	t, err := readTotals(tx)
+	// A put of an unknown size will come at least as far as its earlier tries.
+	if free := t.Quota - t.Bytes; err != nil || cmp.Or(o.Size, held) <= free || o.Size > free+held {
+		return err
+	}
+	for _, e := range stalled {
+		if err := m.delete(tx, e); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (m *Machine) checkLifetime(tx *core.Tx, l lifetime) error {
@@ -61,20 +100,34 @@ func (m *Machine) checkLifetime(tx *core.Tx, l lifetime) error {
 	return nil
 }
 
-// renew repeats the put of a blob, if the blob exists. It never shortens the blob's life.
+// renew repeats the put of a blob, if the blob exists. The blob then lives as long as any of its puts has asked for.
 func (m *Machine) renew(tx *core.Tx, key string, wanted lifetime) (exists bool, err error) {
 	e, err := readEntry(tx, key)
-	if e == nil || err != nil {
-		return false, err
+	if e == nil || err != nil || e.lifetime == (lifetime{}) {
+		return e != nil, err
 	}
-	if e.withRun != wanted.withRun || (e.ttl == 0) != (wanted.ttl == 0) {
-		return true, event.Errorf(event.CodeExists, "blob %s exists %v, so it cannot be put %v; use another name, or delete it first", e.id(), e.lifetime, wanted)
+	old := *e
+	if wanted == (lifetime{}) {
+		if err := m.dropLifetime(tx, e); err != nil {
+			return true, err
+		}
 	}
-	if until := tx.Now() + int64(wanted.ttl); e.ttl != 0 && until > e.timer.Due {
-		m.timers.Cancel(tx, e.timer)
-		m.saveUntil(tx, e, until)
+	m.extend(tx, e, wanted)
+	return true, recount(tx, &old, e)
+}
+
+// extend adds a TTL or a run to the lifetime of a blob, and stores the blob.
+func (m *Machine) extend(tx *core.Tx, e *entry, by lifetime) {
+	if until := tx.Now() + int64(by.ttl); by.ttl != 0 && until > e.timer.Due {
+		m.cancelTimer(tx, e)
+		e.ttl, e.timer = by.ttl, m.timers.Set(tx, m, until, []byte(e.key))
 	}
-	return true, nil
+	if by.withRun != "" {
+		e.withRun = by.withRun
+		tx.Put([]byte(runPrefix(by.withRun)+e.id()), []byte{rowVersion})
+		tx.Put([]byte(e.holderPrefix()+by.withRun), []byte{rowVersion})
+	}
+	tx.Put([]byte(e.key), e.encode())
 }
 
 // saveUntil stores an entry with a new timer.
@@ -84,7 +137,7 @@ func (m *Machine) saveUntil(tx *core.Tx, e *entry, due int64) {
 }
 
 func errNoUpload(u blob.Upload) error {
-	return event.Errorf(event.CodeNotFound, "the upload of blob %q is gone: it was refused, aborted, or idle for an hour; put the blob again", u.Name)
+	return event.Errorf(event.CodeNotFound, "the upload of blob %q is gone: it was refused, aborted, or idle for too long; put the blob again", u.Name)
 }
 
 // write appends a chunk, unless the upload has it.
@@ -137,14 +190,7 @@ func (m *Machine) finish(tx *core.Tx, o *op) error {
 	tx.Delete([]byte(upload.key))
 	e := &entry{key: o.blobKey(), number: upload.number, floor: upload.floor, size: upload.size, stamp: tx.Now(), typ: upload.typ, lifetime: upload.lifetime,
 		ancestors: upload.ancestors}
-	if e.ttl != 0 {
-		m.saveUntil(tx, e, e.stamp+int64(e.ttl))
-	} else {
-		tx.Put([]byte(e.key), e.encode())
-	}
-	if e.withRun != "" {
-		tx.Put([]byte(runPrefix(e.withRun)+e.id()), []byte{rowVersion})
-	}
+	m.extend(tx, e, upload.lifetime)
 	return recount(tx, upload, e)
 }
 

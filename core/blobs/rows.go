@@ -3,7 +3,6 @@ package blobs
 import (
 	"bytes"
 	"encoding/binary"
-	"fmt"
 	"strings"
 	"time"
 
@@ -21,6 +20,7 @@ const (
 	kindChunk  = "c"
 	kindAge    = "o"
 	kindRun    = "r"
+	kindHolder = "h"
 	kindTotals = "t"
 )
 
@@ -45,25 +45,16 @@ type entry struct {
 	stamp    int64          // when the blob was finished, or the upload was last written
 	typ      string
 	lifetime
-	// ancestors are the runs above the child whose id is the blob's name. They tell the blob's owner after these runs are gone.
+	// ancestors are the runs above the child after which the blob is named. They tell the blob's owner after these runs are gone.
 	ancestors []string
 	timer     timers.Timer // ends a blob's TTL, or an idle upload; zero if there is none
 }
 
-// lifetime says when a blob is deleted. The zero value means: when a caller deletes it.
+// lifetime says when a blob is deleted. The zero value means: when a caller deletes it. Repeated puts may give a blob
+// both a TTL and several runs, and it lives until all have ended. Then withRun is one of these runs.
 type lifetime struct {
 	ttl     time.Duration
 	withRun string
-}
-
-func (l lifetime) String() string {
-	switch {
-	case l.ttl != 0:
-		return "with a ttl"
-	case l.withRun != "":
-		return fmt.Sprintf("with the run %q", l.withRun)
-	}
-	return "without a lifetime"
 }
 
 func uploadKey(u blob.Upload) string { return kindUpload + u.Name + "/" + u.Key }
@@ -73,6 +64,10 @@ func chunkKey(number uint64, index int) []byte {
 }
 
 func runPrefix(id string) string { return kindRun + id + "\x00" }
+
+func (e *entry) holderPrefix() string {
+	return string(binary.BigEndian.AppendUint64([]byte(kindHolder), e.number))
+}
 
 func (e *entry) ageKey() []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte(kindAge), uint64(e.floor)), e.number)

@@ -69,7 +69,7 @@ type Item struct {
 	Size      int64
 	Stamp     int64          // of the last write
 	Began     event.Position // the next free position when the upload began
-	Ancestors []string       // the runs above the child whose id is the blob's name
+	Ancestors []string       // the runs above the child after which the blob is named
 }
 
 // All yields every blob and upload.

@@ -80,10 +80,11 @@ func (c *blobCall) Finish(_ context.Context, u blob.Upload, size int64, sha256 s
 	b, found := c.find(id)
 	if !found {
 		b = storedBlob{ID: id, Size: size, Type: cmp.Or(o.Type, blob.DefaultType), Created: time.Now(), WithRun: o.WithRun, data: c.data}
-	} else if b.WithRun != o.WithRun || b.Expires.IsZero() != (o.TTL == 0) {
-		return blob.Info{}, event.Errorf(event.CodeExists, "blob %s exists with another lifetime; use another name, or delete it first", id)
 	}
-	if until := time.Now().Add(o.TTL); o.TTL != 0 && until.After(b.Expires) {
+	switch until := time.Now().Add(o.TTL); {
+	case o.TTL == 0:
+		b.Expires = time.Time{}
+	case !found || !b.Expires.IsZero() && until.After(b.Expires):
 		b.Expires = until
 	}
 	c.stored.Store(id, b)
