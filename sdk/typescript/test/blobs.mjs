@@ -30,8 +30,8 @@ const putLate = step("putLate", async (when, attempt) => {
     news.emit("waits");
     await once(attempt.signal, "abort");
   }
-  const data = when === "before" ? await Array.fromAsync(untilCanceled()) : untilCanceled();
-  const put = attempt.putBlob(data, { signal: new AbortController().signal });
+  const data = when === "during" ? untilCanceled() : await Array.fromAsync(untilCanceled());
+  const put = (when === "client" ? attempt.client : attempt).putBlob(data, { name: attempt.runId, signal: new AbortController().signal });
   news.emit("put", await put.catch((error) => error));
 });
 const late = workflow("late", 1, (ctx, when) => ctx.run(putLate, when));
@@ -79,7 +79,7 @@ test("a step returns a blob, and the next step reads it", async () => {
 });
 
 test("a canceled attempt stores no blob, even with a signal of its own", async () => {
-  for (const when of ["before", "during"]) {
+  for (const when of ["before", "during", "client"]) {
     const waits = once(news, "waits");
     const put = once(news, "put");
     const run = await client.start(late, when, { id: `late/${when}` });

@@ -6,6 +6,7 @@ import asyncio
 import queue
 import unittest
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 import edri
@@ -44,8 +45,13 @@ def put_late(when: str) -> None:
         edri.attempt().canceled.wait(60)
 
     try:
-        data = list(until_canceled()) if when == "before" else until_canceled()
-        news.put(edri.attempt().client.put_blob(data).id)
+        data = until_canceled() if when == "during" else list(until_canceled())
+        put = edri.attempt().client.put_blob
+        if when == "thread":
+            with ThreadPoolExecutor() as threads:
+                news.put(threads.submit(put, data, name="customer/c-3/late").result().id)
+        else:
+            news.put(put(data).id)
     except asyncio.CancelledError:
         news.put("canceled")
 
@@ -76,7 +82,7 @@ class BlobSteps(unittest.TestCase):
 
     def test_a_canceled_attempt_stores_no_blob(self) -> None:
         with testing.Cluster(app) as cluster:
-            for when in ("before", "during", "async"):
+            for when in ("before", "during", "async", "thread"):
                 with self.subTest(when):
                     run = cluster.client.start(late, when, id=f"customer/c-3/{when}")
                     self.assertEqual(news.get(timeout=60), "waits")

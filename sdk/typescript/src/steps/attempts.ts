@@ -2,6 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import type { Client } from "../client.js";
+import { register, settingsOf } from "../connection/client-settings.js";
 import { describe, Failure, Reject, Retry } from "../errors.js";
 import { canceled, encodeFailure, encodeValue } from "../operations/failures.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
@@ -173,13 +174,17 @@ export class Attempts {
     let hasReturned = false;
     let output: OutputWriter | undefined;
     let takesOutput = true;
+    const putBlob: Attempt["putBlob"] = (data, options) => {
+      const signal = options?.signal ? AbortSignal.any([options.signal, kept.controller.signal]) : kept.controller.signal;
+      return this.client.putBlob(data, { ...options, name: options?.name ?? runId, signal });
+    };
     const attempt = withGetters(kept, {
       number,
       runId,
       workflow,
       details,
       memo,
-      client: this.client,
+      client: withPut(this.client, putBlob),
       commit: (...effects: Write[]) => {
         if (kept.ended !== undefined) return this.#warnOfLateCommit(name, runId);
         writes.add(effects);
@@ -190,10 +195,7 @@ export class Attempts {
         output ??= new OutputWriter(this.client, message);
         output.add(item);
       },
-      putBlob: (data, options) => {
-        const signal = options?.signal ? AbortSignal.any([options.signal, kept.controller.signal]) : kept.controller.signal;
-        return this.client.putBlob(data, { ...options, name: options?.name ?? runId, signal });
-      },
+      putBlob,
       heartbeat: (details?: unknown) => {
         kept.beat = details === undefined ? (kept.beat ?? "") : `,"details":${encodeDetails(details)}`;
         if (performance.now() - kept.beatAt >= beatMs) this.#beat(kept);
@@ -341,4 +343,17 @@ function encodeDetails(details: unknown): string {
   if (Buffer.byteLength(text) > 64 << 10)
     throw new Failure("edri.too_large", "a heartbeat's details have over 64 KiB", { final: true });
   return text;
+}
+
+/** Returns a client whose puts end with an attempt. The run may be erased by then, and nothing would delete the blob. */
+function withPut(client: Client, putBlob: Client["putBlob"]): Client {
+  const proxy = new Proxy(client, {
+    get(_, key): unknown {
+      if (key === "putBlob") return putBlob;
+      const value: unknown = Reflect.get(client, key);
+      return typeof value === "function" && key !== "constructor" ? value.bind(client) : value; // a proxy has no private fields
+    },
+  });
+  register(proxy, settingsOf(client));
+  return proxy;
 }

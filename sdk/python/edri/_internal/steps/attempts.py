@@ -121,7 +121,7 @@ class Attempt:
         """
         if not self._client:
             raise RuntimeError("client works only in a step that a workflow has started")
-        return self._client.get()
+        return self._client.get(self.run, self.canceled)
 
     def commit(self, *effects: Append | AppendLater | CancelLater | CheckStream | Put | Delete | Start | Signal) -> None:
         """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
