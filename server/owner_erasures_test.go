@@ -232,15 +232,18 @@ func TestAnErasureTakesTheBlobOfADeletedChild(t *testing.T) {
 	var ids []string
 	for _, owner := range []string{"customer/a", "customer/b"} {
 		first := convert(owner+"/doc", "")
-		ids = append(ids, must[client.Blob](t)(g.admin.PutBlob(g.ctx, "convert-1", strings.NewReader(owner), client.BlobOptions{})).ID)
+		for _, name := range []string{"convert-1", "convert-1/pages/1"} {
+			ids = append(ids, must[client.Blob](t)(g.admin.PutBlob(g.ctx, name, strings.NewReader(owner), client.BlobOptions{})).ID)
+		}
 		for _, run := range []client.RunID{first, {ID: "convert-1"}, {ID: owner + "/doc"}} {
 			g.fine(g.admin.DeleteRun(g.ctx, run))
 		}
 	}
 	receipt := must[client.OwnerErasure](t)(g.admin.Owner("customer/a").Erase(g.ctx, client.RefuseOpenRuns))
-	g.wantBlob(g.admin, ids[1], []byte("customer/b"))
-	if u := must[client.BlobUsage](t)(g.admin.BlobUsage(g.ctx)); u.Blobs != 1 || receipt.Counts.Blobs != 1 {
-		t.Errorf("%d blobs are left, and %d erased; want 1 and 1", u.Blobs, receipt.Counts.Blobs)
+	g.wantBlob(g.admin, ids[2], []byte("customer/b"))
+	g.wantBlob(g.admin, ids[3], []byte("customer/b"))
+	if u := must[client.BlobUsage](t)(g.admin.BlobUsage(g.ctx)); u.Blobs != 2 || receipt.Counts.Blobs != 2 {
+		t.Errorf("%d blobs are left, and %d erased; want 2 and 2", u.Blobs, receipt.Counts.Blobs)
 	}
 }
 
@@ -256,13 +259,9 @@ func TestAReceiptNamesTheResponseToARequestThatARuleHasDeleted(t *testing.T) {
 		return strconv.FormatBool(err == nil), err
 	})
 	// The router holds an answered request for an hour.
-	g.admin.Close()
-	g.fine(g.stop())
-	g.running = startWith(t, cfg, Options{Tune: func(c *consensus.Config) {
+	g.restartWith(cfg, Options{Tune: func(c *consensus.Config) {
 		c.Clock = func() time.Time { return time.Now().Add(2 * time.Hour) }
 	}})
-	g.awaitReady(t)
-	g.admin = g.as(access.Admin)
 	owner = g.admin.Owner(owner.Name)
 	must[[]client.RetentionRule](t)(g.admin.SetRetentionRule(g.ctx, client.RetentionRule{StreamPrefix: "customer/", Age: time.Second}))
 	g.shows("0 <nil>", func() (string, error) {

@@ -142,7 +142,11 @@ var neverReached = []string{"backups", "exports", "quarantine", "logs", "shared"
 // Unfound adds to a list what a purge of the owner's streams would name: the requests whose responses are not found, and
 // the responses whose requests are deleted. Call it before the streams are purged.
 func (s *Scope) Unfound(v *core.View, list []Unreached) ([]Unreached, error) {
-	purges := []core.Deletion{{StreamPrefix: s.Owner + "/"}, {Stream: s.Owner}}
+	purges := []core.Deletion{
+		{StreamPrefix: s.Owner + "/"}, {Stream: s.Owner},
+		// A deleted history no longer leads to the responses of its run.
+		{StreamPrefix: event.RunStreamPrefix + s.Owner + "/"}, {Stream: event.RunStreamPrefix + s.Owner},
+	}
 	for _, name := range sortedSet(slices.Clone(s.Streams)) {
 		if !s.owns(name) {
 			purges = append(purges, core.Deletion{Stream: name})

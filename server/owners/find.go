@@ -46,6 +46,7 @@ type Found struct {
 
 	scope     *Scope
 	runs      []engine.Run // oldest first, so parents come before their children
+	deleted   []engine.Run // the deleted runs outside the prefix that have left a history, oldest first
 	schedules []string
 	delayed   []eventID
 	keys      map[string]bool // by BUCKET/KEY; true if the state has the key or its history
@@ -79,7 +80,7 @@ func Find(v *core.View, s *Scope) (*Found, error) {
 	return f, nil
 }
 
-// findInState is the part of Find that reads no events.
+// findInState is the part of Find that decides which rights an erasure needs. It reads no events but the starts of runs.
 func findInState(v *core.View, s *Scope) (*Found, error) {
 	f := &Found{scope: s, keys: map[string]bool{}, histories: map[string]bool{}}
 	for _, find := range []func(*core.View) error{f.findRuns, f.findSchedules, f.findDelayed, f.findKeys, f.findBlobs} {
@@ -121,13 +122,33 @@ func (f *Found) Rights() []core.Right {
 func (f *Found) isEmpty() bool { return f.Counts == Counts{} && f.ownBlobs+len(f.runBlobs) == 0 }
 
 func (f *Found) findRuns(v *core.View) (err error) {
-	f.runs, err = engine.Family(v, f.scope.owns, f.scope.Origins)
+	if f.runs, err = engine.Family(v, f.scope.owns, f.scope.Origins); err != nil {
+		return err
+	}
+	descendants, err := engine.Descendants(v, f.scope.owns, f.runs)
+	if err != nil {
+		return err
+	}
+	// A run whose parent is deleted is found only by its history.
+	origins := slices.Clone(f.scope.Origins)
+	for _, r := range descendants {
+		origins = append(origins, r.Number)
+	}
+	if len(descendants) > 0 {
+		f.runs, err = engine.Family(v, f.scope.owns, sortedSet(origins))
+	}
+	exists := map[uint64]bool{}
 	for _, r := range f.runs {
 		f.histories[r.ID] = true
+		exists[r.Number] = true
 		f.Counts.Runs++
 		if !r.Run.Ended {
 			f.Counts.OpenRuns++
 		}
+	}
+	f.deleted = slices.DeleteFunc(descendants, func(r engine.Run) bool { return exists[r.Number] })
+	for _, r := range f.deleted {
+		f.histories[r.ID] = true
 	}
 	return err
 }
@@ -135,13 +156,13 @@ func (f *Found) findRuns(v *core.View) (err error) {
 // findBlobs also finds the blobs of runs outside the prefix, since a step names a blob after its run by default. It reads
 // all rows of blobs, because such a run may be deleted.
 func (f *Found) findBlobs(v *core.View) error {
-	outside := f.outsideRuns()
+	outside := f.outside(f.runs)
 	for b, err := range blobs.All(v) {
 		if err != nil {
 			return err
 		}
 		name, _, _ := strings.CutLast(b.ID, "/")
-		ofRun, err := beganDuring(v, b, outside[name])
+		ofRun, err := beganDuring(v, b, runsAbove(v, outside, name))
 		switch {
 		case err != nil:
 			return err
@@ -172,10 +193,20 @@ func beganDuring(v *core.View, b blobs.Item, runs []engine.Run) (bool, error) {
 	return false, nil
 }
 
-// outsideRuns returns the runs outside the prefix, by their ids.
-func (f *Found) outsideRuns() map[string][]engine.Run {
+// runsAbove returns the runs whose id is a name, or its longest beginning before a slash that any run has had as its id.
+func runsAbove(v *core.View, runs map[string][]engine.Run, name string) []engine.Run {
+	for found := len(runs) > 0; found; name, _, found = strings.CutLast(name, "/") {
+		if _, err := v.Stream(event.RunStreamPrefix + name); event.CodeOf(err) != event.CodeNotFound {
+			return runs[name]
+		}
+	}
+	return nil
+}
+
+// outside returns those of some runs that lie outside the prefix, by their ids.
+func (f *Found) outside(some []engine.Run) map[string][]engine.Run {
 	runs := map[string][]engine.Run{}
-	for _, r := range f.runs {
+	for _, r := range some {
 		if !f.scope.owns(r.ID) {
 			runs[r.ID] = append(runs[r.ID], r)
 		}

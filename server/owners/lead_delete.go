@@ -128,11 +128,20 @@ func (d deleter) deleteRuns(ctx context.Context) error {
 		positions = append(positions, some...)
 		return err
 	}
-	for _, runs := range d.found.outsideRuns() {
+	for _, runs := range d.found.outside(slices.Concat(d.found.runs, d.found.deleted)) {
 		if err := collect(func(v *core.View) ([]event.Position, error) { return engine.EndedRunData(v, runs) }); err != nil {
 			return err
 		}
 	}
+	// Only its start leads to a deleted run and its children, so the starts go last, and the newest first.
+	var starts []event.Position
+	for _, r := range d.found.deleted {
+		starts = append(starts, r.History[0].Since)
+	}
+	positions = slices.DeleteFunc(positions, func(p event.Position) bool {
+		_, isStart := slices.BinarySearch(starts, p)
+		return isStart
+	})
 	if err := d.purge(ctx, positions, nil); err != nil {
 		return err
 	}
@@ -141,7 +150,8 @@ func (d deleter) deleteRuns(ctx context.Context) error {
 			return err
 		}
 	}
-	positions = nil
+	slices.Reverse(starts)
+	positions = starts
 	for id := range d.found.histories {
 		if !d.found.scope.owns(id) {
 			continue

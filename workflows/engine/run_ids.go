@@ -22,13 +22,16 @@ func (m *Machine) OnIDFreed(tell func(tx *core.Tx, id string) error) { m.applier
 // maxAncestors bounds the work of Ancestors.
 const maxAncestors = 16
 
-// Ancestors returns the ids of the parent, the grandparent and so on of the latest run with an id. It leaves out those
-// that the id already begins with. The list ends with the first deleted run. Any machine's transaction may be passed.
-func Ancestors(tx *core.Tx, id string) (ids []string, _ error) {
+// Ancestors returns the ids of the parent, the grandparent and so on of the latest run whose id is a name, or else the
+// name's longest beginning before a slash. It leaves out the ids that the name already begins with. The list ends with
+// the first deleted run. Any machine's transaction may be passed.
+func Ancestors(tx *core.Tx, name string) (ids []string, err error) {
 	tx = tx.In(rows.Table)
-	number, err := rows.LatestRun(tx, []byte(id))
-	if err != nil {
-		return nil, err
+	var number uint64
+	for id, found := name, true; found && number == 0; id, _, found = strings.CutLast(id, "/") {
+		if number, err = rows.LatestRun(tx, []byte(id)); err != nil {
+			return nil, err
+		}
 	}
 	for range maxAncestors {
 		row, err := tx.Get(rows.NumberKey(rows.KindDetails, number))
@@ -40,11 +43,11 @@ func Ancestors(tx *core.Tx, id string) (ids []string, _ error) {
 		if !isChild || err != nil {
 			return ids, err
 		}
-		if !strings.HasPrefix(id, parent+"/") {
+		if !strings.HasPrefix(name, parent+"/") {
 			ids = append(ids, parent)
 		}
 		if number, err = strconv.ParseUint(digits, 10, 64); err != nil {
-			return nil, fmt.Errorf("read the parent of run %q: %w", id, err)
+			return nil, fmt.Errorf("read the parent of the run of %q: %w", name, err)
 		}
 	}
 	return ids, nil

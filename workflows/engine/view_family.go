@@ -3,9 +3,14 @@ package engine
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -56,4 +61,39 @@ func belongsByDetails(v *core.View, r *rows.Run, chosen func(id string) bool, or
 	}
 	parent, _, found := strings.CutLast(string(d.Parent), "/")
 	return found && chosen(parent), nil
+}
+
+// Descendants returns the runs below those with a chosen id or in the family, oldest first. It leaves out the runs that
+// have a chosen id themselves. It reads the start of every run in the journal, because nothing else names the parent of
+// a deleted run. So it also finds deleted runs, and each result has only its id, its number and its first event.
+func Descendants(v *core.View, chosen func(id string) bool, family []Run) (list []Run, _ error) {
+	members := map[string]bool{}
+	for _, r := range family {
+		members[strconv.FormatUint(r.Number, 10)] = true
+	}
+	q := log.Query{StreamPrefix: event.RunStreamPrefix, Types: []string{run.HistoryPrefix + run.KindStarted, run.HistoryPrefix + run.KindReset}}
+	q.From = v.Journal().Begin(q)
+	records := v.Journal().Read(q)
+	defer records.Close()
+	for records.Next() {
+		rec := records.Record()
+		h, err := event.ScanHeader(rec.Event)
+		if err != nil {
+			return nil, err
+		}
+		id := strings.TrimPrefix(rec.Stream, event.RunStreamPrefix)
+		parent, parentNumber, isChild := strings.CutLast(jsonread.TextIn(h.Data, "parent"), "/")
+		belongs := isChild && (chosen(parent) || members[parentNumber]) ||
+			members[jsonread.TextIn(h.Data, "continues")] || members[jsonread.TextIn(h.Data, "from")]
+		digits, _, _ := strings.Cut(string(h.ID), "/") // the id of a history event begins with the number of its run
+		number, err := strconv.ParseUint(digits, 10, 64)
+		if !belongs || err != nil || chosen(id) {
+			continue
+		}
+		members[digits] = true
+		var r Run
+		r.ID, r.Number, r.History = strings.Clone(id), number, []run.Range{{From: rec.Revision, To: rec.Revision, Since: rec.Position}}
+		list = append(list, r)
+	}
+	return list, records.Err()
 }
