@@ -3,6 +3,7 @@ package packing
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -64,7 +65,16 @@ func latestErasure(state *core.State) (e logErasure, members []raft.ServerID, er
 	if record, err := v.Journal().Get(e.Position); err == nil {
 		e.stamp = record.Stamp
 	}
-	members, err = shared.ServersIn(v)
+	if members, err = shared.ServersIn(v); err != nil {
+		return e, nil, err
+	}
+	// A removed member never answers, and needs no log. After a restore, all members of the old cluster are removed.
+	known, err := v.Members()
+	for _, m := range known {
+		if m.Removed {
+			members = slices.DeleteFunc(members, func(id raft.ServerID) bool { return string(id) == m.ServerID })
+		}
+	}
 	return e, members, err
 }
 

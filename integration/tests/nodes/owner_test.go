@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -16,6 +19,7 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/harness"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/workflows"
 )
 
 // The marker of an erased customer is in no file of any node, although the leader was killed in each phase. It is only
@@ -84,6 +88,66 @@ func TestAnErasedOwnerIsInNoFileOfAnyNode(t *testing.T) {
 	}
 	neighbor.finishOpenRun()
 	stopWorkers()
+}
+
+// The backups are taken in the first phase, with all data, and in the last phase, when the data is only hidden.
+func TestAnErasureOfAnOwnerFinishesInARestoredCluster(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	ctx, c := harness.Within(t, 3*time.Minute), harness.Start(t, 1)
+	n := c.Nodes()[0]
+	api := harness.Connect(t, n.URL())
+	erased := customer{t, ctx, api, "customer/c-3", "Qx7ZpW3kVj9R"}
+	neighbor := customer{t, ctx, api, "customer/c-30", "mB4tLy8HcN2d"}
+	stopWorkers := startWorkers(t, ctx, api)
+	neighbor.plant()
+	erased.plant()
+	stopWorkers() // so the canceled run cannot end
+	before := neighbor.everything()
+	backUpAndRestore := func() client.Owner {
+		backup := filepath.Join(t.TempDir(), "backup.edri")
+		if out := harness.Edri(t, n.URL(), nil, "backup", backup); out.Code != 0 {
+			t.Fatal(out.Stderr)
+		}
+		harness.Must(t, errors.Join(n.Kill(), os.RemoveAll(n.DataDir), c.Restore(ctx, n, backup), c.StartAll(ctx), c.WaitReady(ctx)))
+		neighbor.api = harness.Connect(t, n.URL())
+		return neighbor.api.Owner(erased.name)
+	}
+
+	_, err := api.Owner(erased.name).StartErasure(ctx, client.CancelOpenRuns)
+	harness.Must(t, err)
+	owner := backUpAndRestore()
+	e, err := owner.Erasure(ctx)
+	if err != nil || e.Phase != "runs" {
+		t.Fatalf("the restored erasure is %+v, %v; want the phase runs", e, err)
+	}
+	runner, err := workflows.NewRunner(workflows.Config{}, waiting)
+	harness.Must(t, err)
+	working, stop := context.WithCancel(ctx)
+	var worker sync.WaitGroup
+	worker.Go(func() { _ = runner.Run(working, neighbor.api) })
+	for e.Position == 0 && err == nil {
+		e, err = owner.Erasure(ctx)
+	}
+	stop()
+	worker.Wait()
+	harness.Must(t, err)
+
+	owner = backUpAndRestore()
+	e, err = owner.Erasure(ctx)
+	t.Logf("the second backup has the phase %s, %v", e.Phase, err)
+	receipt, err := owner.WaitErased(ctx, nil)
+	if err != nil || receipt.Counts.Runs == 0 {
+		t.Fatalf("the receipt is %+v, %v", receipt, err)
+	}
+	harness.Must(t, n.Pause())
+	if found := searchFiles(t, erased.marker, n.DataDir, n.LogPath); len(found) > 0 {
+		t.Errorf("the restored node still has the marker: %v", found)
+	}
+	harness.Must(t, n.Resume())
+	if lost := missingFrom(neighbor.everything(), before); len(lost) > 0 {
+		t.Errorf("the neighbor has lost %q", lost)
+	}
 }
 
 func missingFrom(others, lines []string) []string {
