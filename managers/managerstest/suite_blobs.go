@@ -27,7 +27,9 @@ func blobsOfAHandler(s *scene) {
 		if err != nil {
 			return e, err
 		}
-		_, lasting := managers.PutBlob(ctx, name, strings.NewReader(content), managers.BlobOptions{})
+		if _, err := managers.PutBlob(ctx, name, strings.NewReader(content), managers.BlobOptions{}); err != nil {
+			return e, err
+		}
 		reader, err := managers.OpenBlob(ctx, first.ID)
 		if err != nil {
 			return e, err
@@ -40,13 +42,13 @@ func blobsOfAHandler(s *scene) {
 			return e, err
 		}
 		_, deleted := managers.OpenBlob(ctx, first.ID)
-		reports <- fmt.Sprintf("%d %s, same %t, read %t, without ttl %s, deleted %s",
-			first.Size, first.Type, again == first, string(read) == content, event.CodeOf(lasting), event.CodeOf(deleted))
+		reports <- fmt.Sprintf("%d %s, same %t, read %t, lasting %t, deleted %s",
+			first.Size, first.Type, again == first, string(read) == content, reader.Info().Expires.IsZero(), event.CodeOf(deleted))
 		return e, nil
 	})
 	s.run(m)
 	s.append(typ, 1)
-	if got, want := receive(s, reports), "2200000 text/plain, same true, read true, without ttl exists, deleted not_found"; got != want {
+	if got, want := receive(s, reports), "2200000 text/plain, same true, read true, lasting true, deleted not_found"; got != want {
 		s.Errorf("got  %s\nwant %s", got, want)
 	}
 }

@@ -47,6 +47,6 @@
 //	'E' key of a run                   BE8 number of its last run that has compensated, see ../failures/compensated.go
 //	'Z' type                           a person's answers about changed calls; see answers.go
 //	'Y' type                           forgotten failures: BE8 count, BE8 stamp; see ../failures/forgotten.go
-//	'V' state, BE8 position            deleted runs whose data is yet to be purged, see ../retention/deleted.go and late_output.go
+//	'V' state, BE8 position            deleted runs whose data is yet to be purged, see ../retention/deleted.go and ../retention/late_output.go
 //	'Q', 'K', 'A', 'O', 'T', 'B', 'R', 'P'  queues and their permits, see ../queuerows/rows.go
 package rows
