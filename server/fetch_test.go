@@ -124,7 +124,12 @@ func TestARedriveLeavesDeadLettersThatItCannotDeliver(t *testing.T) {
 			redrive = func() (int, error) { return g.admin.RedriveAll(g.ctx, "s") }
 		}
 		count, err := redrive()
-		if dead := g.info("s").Dead; count != test.count || dead != 3-count || err != nil {
+		dead := 0
+		for _, err := range g.admin.DeadLetters(g.ctx, "s", client.Linearizable) {
+			g.fine(err)
+			dead++
+		}
+		if count != test.count || dead != 3-count || err != nil {
 			t.Fatalf("%+v: got %d and %v, and %d dead letters are left", test, count, err, dead)
 		}
 		if count > 0 {

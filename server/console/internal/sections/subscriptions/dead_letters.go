@@ -127,20 +127,18 @@ func (p *subscriptionPage) readDeadLetters(v *ui.Visit) error {
 	if err != nil {
 		return err
 	}
-	read := 0
+	read, last := 0, event.Position(0)
 	for d, err := range v.Client.DeadLettersAfter(v.Ctx, p.Name, event.Position(after), client.Linearizable) {
 		if err != nil {
 			return err
 		}
-		read++
+		if p.DeadShown == deadLettersShown || read == ui.ListWindow {
+			p.NextDead = last.String()
+			break
+		}
+		read, last = read+1, d.Position
 		if p.within.Has(d.Stamp) {
 			p.addDeadLetter(d)
-		}
-		if p.DeadShown == deadLettersShown || read == ui.ListWindow {
-			if p.Dead > read {
-				p.NextDead = d.Position.String()
-			}
-			break
 		}
 	}
 	return nil
