@@ -62,11 +62,9 @@ def mentions(function: object, words: tuple[str, ...]) -> bool:
 
 def use_of_result(frame: FrameType) -> str:
     """Returns "discarded", "tested" or "formatted" if that is all that a frame does with the result of its current call."""
-    bytecode, offset = frame.f_code.co_code, frame.f_lasti + _INSTRUCTION_BYTES
-    while offset < len(bytecode):
-        if bytecode[offset] not in _PADDING:
-            return _USES[bytecode[offset]]
-        offset += _INSTRUCTION_BYTES
+    for opcode in frame.f_code.co_code[frame.f_lasti + _INSTRUCTION_BYTES :: _INSTRUCTION_BYTES]:
+        if opcode not in _PADDING:
+            return _USES[opcode]
     return ""
 
 

@@ -190,12 +190,12 @@ class Attempt:
     def _report(self) -> None:
         if self._asker and self._result is not None:
             outbox, id = self._asker
+            put = outbox.put_now if self._is_among_few else outbox.put
             early, self._early = self._early, None
             seconds = self._ended - self._began
             fits = seconds < _MAX_EARLY_SECONDS and len(self._result) < _MAX_EARLY_BYTES
-            if early and fits and self._result.startswith(b'"value"') and early(id, self._result, seconds):
+            if early and fits and self._result.startswith(b'"value"') and early(put, id, self._result, seconds):
                 return
-            put = outbox.put_now if self._is_among_few else outbox.put
             put(b'{"result":{"id":%d,%b}}\n' % (id, self._result))
 
     def _cancel(self) -> None:

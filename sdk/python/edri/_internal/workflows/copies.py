@@ -30,8 +30,8 @@ T = TypeVar("T")
 
 _UNWIND_SECONDS = 1
 
-EarlyTurn = Callable[[int, bytes, float], bool]
-"""Takes an attempt's id, the fields of its result, and its duration in seconds.
+EarlyTurn = Callable[[Callable[[bytes], None], int, bytes, float], bool]
+"""Takes a function that sends a line, an attempt's id, the fields of its result, and its duration in seconds.
 
 If the host's offer still holds, it sends the result, plays the turn with that result, and returns True.
 """
@@ -88,7 +88,9 @@ class Copies(Part):
         copy = self._copies.get(offer["copy"])
         return partial(self._play_early, copy, offer, self._wire.outbox) if copy else None
 
-    def _play_early(self, copy: Copy, offer: Message, outbox: Outbox, id: int, result: bytes, seconds: float) -> bool:
+    def _play_early(
+        self, copy: Copy, offer: Message, outbox: Outbox, put: Callable[[bytes], None], id: int, result: bytes, seconds: float
+    ) -> bool:
         now_us = offer["nowUs"] + int(seconds * 1e6)
         _, news = decode_line(b'{"news":{"seq":%d,%b}}' % (offer["seq"], result))
         turn = {"now": now_us // 1000, "events": offer["events"], "news": [news]}
@@ -96,7 +98,7 @@ class Copies(Part):
             if copy.received != offer["sent"]:
                 return False
             copy.received += 1
-            outbox.put(b'{"result":{"id":%d,"earlyUs":%d,%b}}\n' % (id, now_us, result))
+            put(b'{"result":{"id":%d,"earlyUs":%d,%b}}\n' % (id, now_us, result))
             self._jobs.put(_Job("turn", copy, turn, outbox))
         return True
 
