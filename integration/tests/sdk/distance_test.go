@@ -54,6 +54,25 @@ func stepTakesOneTrip(t *testing.T, program, script string, env ...string) {
 	if fastest >= 2*roundTrip {
 		t.Errorf("the fastest step took %v, want one round trip of %v", fastest, roundTrip)
 	}
+	crossEarlyTurn(t, ctx, caller)
+}
+
+// crossEarlyTurn signals a run just after a step's commit. The next step is then on its way to the distant worker,
+// so the signal crosses that step's result.
+func crossEarlyTurn(t *testing.T, ctx context.Context, caller *client.Client) {
+	id, _, err := caller.StartRun(ctx, workflows.Start{Type: "bench-steps", Input: []byte("4")})
+	harness.Must(t, err)
+	completed := client.Query{Stream: workflows.HistoryStream(id.ID), Type: workflows.HistoryPrefix + workflows.KindStepCompleted, From: 1}
+	for _, err := range caller.Tail(ctx, completed) {
+		harness.Must(t, err)
+		break
+	}
+	if err := caller.SignalRun(ctx, id, workflows.Signal{Name: "unread"}); err != nil {
+		t.Logf("the signal has missed the run: %v", err)
+	}
+	if outcome, err := caller.WaitRun(ctx, id); err != nil || string(outcome.Result) != "4" {
+		t.Errorf("got %+v, %v, want the result 4", outcome, err)
+	}
 }
 
 // startBenchWorker starts the benchmark's worker, and returns a client that reaches the nodes directly.
