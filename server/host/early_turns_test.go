@@ -129,6 +129,8 @@ func TestConcurrentStepsGetNoEarlyTurn(t *testing.T) {
 			f.get(f.begin(`"op":"step","name":"b"`))
 		}})
 		h.start("r", "")
-		equal(t, s.next("step").Early == nil && s.next("step").Early == nil, true)
+		for range 2 {
+			equal(t, s.next("step").Early == nil, true)
+		}
 	})
 }
