@@ -31,23 +31,33 @@ const (
 // historyBench asks questions of a cluster that has nothing but a shop's orders.
 type historyBench struct {
 	*bench
-	shop             *cluster.Cluster
-	client           *client.Client
-	jq, duckDB, psql string
+	shop   *cluster.Cluster
+	client *client.Client
+	duckDB string
 }
 
-// history measures searches, SQL and exports, each beside the other way to do the same.
-func (b *bench) history(ctx context.Context) (err error) {
-	if b.orderEvents < shopBlock || b.orderEvents%shopBlock != 0 {
-		return fmt.Errorf("-orders %d: give a multiple of %d", b.orderEvents, shopBlock)
+// history measures a read of one stream, exports, and the cost of searches and filters for other work.
+func (b *bench) history(ctx context.Context) error {
+	return b.inShop(ctx, "history", b.orderEvents, func(h *historyBench) error {
+		for _, part := range []func(context.Context) error{h.oneStream, h.exports, h.besideSearches, h.filtered} {
+			if err := part(ctx); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// inShop starts a cluster with a number of a shop's events, and measures it.
+func (b *bench) inShop(ctx context.Context, name string, events int, measure func(*historyBench) error) (err error) {
+	if events < shopBlock || events%shopBlock != 0 {
+		return fmt.Errorf("-orders %d: give a multiple of %d", events, shopBlock)
 	}
 	h := &historyBench{bench: b}
-	for name, path := range map[string]*string{"jq": &h.jq, "duckdb": &h.duckDB, "psql": &h.psql} {
-		if *path, err = outside.Find(name); err != nil {
-			return err
-		}
+	if h.duckDB, err = outside.Find("duckdb"); err != nil {
+		return err
 	}
-	if h.shop, err = b.another(ctx, "shop"); err != nil {
+	if h.shop, err = b.another(ctx, name); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, h.shop.Close()) }()
@@ -55,15 +65,10 @@ func (b *bench) history(ctx context.Context) (err error) {
 		return err
 	}
 	defer h.client.Close()
-	if err := h.fillShop(ctx, b.orderEvents); err != nil {
+	if err := h.fillShop(ctx, events); err != nil {
 		return err
 	}
-	for _, part := range []func(context.Context) error{h.oneCustomer, h.revenue, h.oneStream, h.exports, h.besideSearches, h.filtered} {
-		if err := part(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
+	return measure(h)
 }
 
 // fillShop appends events, and waits until the nodes have flushed and packed them.
@@ -98,13 +103,17 @@ func shopOps(block int) (ops []client.Op) {
 			}))
 		}
 	}
-	add("placed", shopPlaced, func(order int) []byte { return orderData(random, order%customers) })
-	add("paid", shopPaid, func(int) []byte { return fmt.Appendf(nil, `{"method":"card","reference":"%x"}`, random.Uint64()) })
-	add("shipped", shopBlock-shopPlaced-shopPaid, func(int) []byte { return fmt.Appendf(nil, `{"carrier":"post","parcel":"%x"}`, random.Uint64()) })
+	add("placed", shopPlaced, func(order int) []byte { return orderData(random, order, order%customers) })
+	add("paid", shopPaid, func(order int) []byte {
+		return fmt.Appendf(nil, `{"order":%d,"method":"card","reference":"%x"}`, order, random.Uint64())
+	})
+	add("shipped", shopBlock-shopPlaced-shopPaid, func(order int) []byte {
+		return fmt.Appendf(nil, `{"order":%d,"carrier":"post","parcel":"%x"}`, order, random.Uint64())
+	})
 	return ops
 }
 
-func orderData(random *rand.Rand, customer int) []byte {
+func orderData(random *rand.Rand, order, customer int) []byte {
 	var items []string
 	total := 0
 	for range 1 + random.IntN(4) {
@@ -113,8 +122,8 @@ func orderData(random *rand.Rand, customer int) []byte {
 		items = append(items, fmt.Sprintf(`{"sku":"sku-%d","count":1,"price":%d}`, random.IntN(2000), price))
 	}
 	countries := []string{"BR", "DE", "FR", "GB", "IN", "JP", "NL", "US"}
-	return fmt.Appendf(nil, `{"customer":"c-%d","country":%q,"items":[%s],"total":%d}`,
-		customer, countries[random.IntN(len(countries))], strings.Join(items, ","), total)
+	return fmt.Appendf(nil, `{"order":%d,"customer":"c-%d","country":%q,"items":[%s],"total":%d}`,
+		order, customer, countries[random.IntN(len(countries))], strings.Join(items, ","), total)
 }
 
 // exports compares an export's rate with the highest rate of appends. These go to the other cluster.

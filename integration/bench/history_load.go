@@ -119,7 +119,7 @@ func (h *historyBench) deliverByCustomer(ctx context.Context, byPath bool) (rate
 		for i := range ops {
 			customer := i % filteringSubscribers
 			ops[i] = client.AppendOp("ordered", event.ExpectAny, event.Event{
-				Source: "/shop", Type: kind, DataContentType: "application/json", Data: orderData(random, customer),
+				Source: "/shop", Type: kind, DataContentType: "application/json", Data: orderData(random, i, customer),
 				Extensions: map[string]event.Value{"customer": event.String(fmt.Sprint("c-", customer))},
 			})
 		}

@@ -25,59 +25,50 @@ type answer struct {
 	mebibytes float64 // the most anonymous memory of the pipeline's last program
 }
 
-func (a answer) lines() int { return strings.Count(a.text, "\n") + 1 }
+func (a answer) lines() int { return len(slices.Collect(strings.Lines(a.text))) }
 
-// oneCustomer compares where with jq, and with PostgreSQL's scan of the same events.
-func (h *historyBench) oneCustomer(ctx context.Context) error {
+// whereQuestions are asked of the placed orders. Only the first has a string by which a node can skip events.
+var whereQuestions = []struct{ name, where, sql string }{
+	{"one customer's orders", `data.customer = "c-17"`, `data->>'customer' = 'c-17'`},
+	{"the largest orders", `data.total > 75000`, `(data->>'total')::numeric > 75000`},
+}
+
+// where compares searches with PostgreSQL's scans of the same events.
+func (b *bench) where(ctx context.Context) error {
+	psql, err := outside.Find("psql")
+	if err != nil {
+		return err
+	}
 	// A read uses one processor of its node, so PostgreSQL gets one too.
 	url, stop, err := outside.StartPostgres("max_parallel_workers_per_gather=0", "shared_buffers=1GB", "autovacuum=off", "jit=off")
 	if err != nil {
 		return err
 	}
 	defer stop()
-	_, err = h.ask(ctx, h.command("events", "query", "-o", "jsonl"), []string{h.psql, "-Xq", "-v", "ON_ERROR_STOP=1",
-		"-c", "create temporary table lines(e jsonb)",
-		"-c", "copy lines from stdin",
-		"-c", "create unlogged table events as select e->>'id' id, e->>'type' as type, e->>'edristream' stream, (e->>'time')::timestamptz as time, e->'data' as data from lines",
-		"-c", "vacuum analyze events", url})
-	if err != nil {
-		return err
-	}
-	a, err := h.inTurn(
-		h.asking(ctx, append(h.placed(), "--where", `data.customer = "c-17"`)),
-		h.asking(ctx, h.placed(), []string{h.jq, "-c", `select(.data.customer == "c-17")`}),
-		h.asking(ctx, []string{h.psql, "-XAt", "-c", "select * from events where type = 'order.placed' and data->>'customer' = 'c-17'", url}))
-	if err != nil {
-		return err
-	}
-	where, jq, postgres := a[0], a[1], a[2]
-	if where.text == "" || where.lines() != jq.lines() || where.lines() != postgres.lines() {
-		return fmt.Errorf("the answers differ:\n%s\njq:\n%s\nPostgreSQL:\n%s", where.text, jq.text, postgres.text)
-	}
-	atLeast(8, "one customer's orders, query into jq ÷ where", "processor s", jq.processor, where.processor)
-	atLeast(8, "one customer's orders, query into jq ÷ where", "s", jq.seconds, where.seconds)
-	atMost(3, "one customer's orders, where ÷ PostgreSQL's scan of jsonb in one process", "s", where.seconds, postgres.seconds)
-	return nil
-}
-
-// revenue compares edri sql with a query that is piped into DuckDB.
-func (h *historyBench) revenue(ctx context.Context) error {
-	a, err := h.inTurn(
-		h.asking(ctx, h.command("sql", "-o", "csv", "select data->>'country', sum(data->>'total') from events where type = 'order.placed' group by 1 order by 1")),
-		h.asking(ctx, h.placed(), h.duck("select data.country, sum(data.total) from read_ndjson('/dev/stdin') group by 1 order by 1")))
-	if err != nil {
-		return err
-	}
-	sql, duck := a[0], a[1]
-	_, rows, _ := strings.Cut(sql.text, "\n")
-	if !slices.Equal(strings.Fields(rows), strings.Fields(duck.text)) {
-		return fmt.Errorf("the answers differ:\n%s\nDuckDB:\n%s", rows, duck.text)
-	}
-	const what = "revenue by country, edri sql ÷ query into DuckDB"
-	atMost(1.5, what, "processor s", sql.processor, duck.processor)
-	atMost(1.5, what, "s", sql.seconds, duck.seconds)
-	atMost(0.25, what, "MiB", sql.mebibytes, duck.mebibytes)
-	return nil
+	return b.inShop(ctx, "where", b.orderEvents, func(h *historyBench) error {
+		_, err := h.ask(ctx, h.command("events", "query", "-o", "jsonl"), []string{psql, "-Xq", "-v", "ON_ERROR_STOP=1",
+			"-c", "create temporary table lines(e jsonb)",
+			"-c", "copy lines from stdin",
+			"-c", "create unlogged table events as select e->>'id' id, e->>'type' as type, e->>'edristream' stream, (e->>'time')::timestamptz as time, e->'data' as data from lines",
+			"-c", "vacuum analyze events", url})
+		if err != nil {
+			return err
+		}
+		for _, question := range whereQuestions {
+			a, err := h.inTurn(ctx,
+				h.command("events", "query", "--type", "order.placed", "-o", "jsonl", "--where", question.where),
+				[]string{psql, "-XAt", "-c", "select * from events where type = 'order.placed' and " + question.sql, url})
+			if err != nil {
+				return err
+			}
+			where, postgres := a[0], a[1]
+			if where.lines() != postgres.lines() {
+				return fmt.Errorf("%s: the answers differ:\n%s\nPostgreSQL:\n%s", question.name, where.text, postgres.text)
+			}
+			atMost(0.8, fmt.Sprintf("%s (%d), where ÷ one PostgreSQL process", question.name, where.lines()), "s", where.seconds, postgres.seconds)
+		}
+		return nil
+	})
 }
 
 // oneStream compares the nodes' work for one stream. It is the same in each round.
@@ -135,21 +126,17 @@ func (h *historyBench) command(args ...string) []string {
 	return append([]string{h.shop.Edri(), "--server", h.shop.URLs()[0]}, args...)
 }
 
-func (h *historyBench) placed() []string {
-	return h.command("events", "query", "--type", "order.placed", "-o", "jsonl")
-}
-
 func (h *historyBench) duck(sql string) []string {
 	return slices.Concat([]string{h.duckDB}, outside.DuckDBFlags(), []string{"-csv", "-noheader", "-c", sql})
 }
 
-// inTurn tries each way once a round, and returns the medians of each.
-func (h *historyBench) inTurn(ways ...func() (answer, error)) ([]answer, error) {
-	medians := make([]answer, len(ways))
-	samples := make([]struct{ seconds, processor, mebibytes []float64 }, len(ways))
+// inTurn runs each command once a round, and returns the medians of each.
+func (h *historyBench) inTurn(ctx context.Context, commands ...[]string) ([]answer, error) {
+	medians := make([]answer, len(commands))
+	samples := make([]struct{ seconds, processor, mebibytes []float64 }, len(commands))
 	for range h.rounds {
-		for i, way := range ways {
-			a, err := way()
+		for i, command := range commands {
+			a, err := h.ask(ctx, command)
 			if err != nil {
 				return nil, err
 			}
@@ -161,10 +148,6 @@ func (h *historyBench) inTurn(ways ...func() (answer, error)) ([]answer, error) 
 		}
 	}
 	return medians, nil
-}
-
-func (h *historyBench) asking(ctx context.Context, pipeline ...[]string) func() (answer, error) {
-	return func() (answer, error) { return h.ask(ctx, pipeline...) }
 }
 
 // ask runs commands, each of which reads the output of the command before it.

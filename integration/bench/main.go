@@ -51,7 +51,7 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.producers, "producers", "1,64,256,1024", "numbers of closed-loop producers")
 	flags.IntVar(&s.kills, "kills", 20, "leader kills to measure failover by")
 	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory; the deduplication window's size fills it")
-	flags.IntVar(&s.orderEvents, "orders", 1_000_000, "events of orders for history, a multiple of 1,000")
+	flags.IntVar(&s.orderEvents, "orders", 1_000_000, "events of orders for where and history, a multiple of 1,000")
 	flags.StringVar(&s.sizes, "sizes", "1000000,10000000", "numbers of events for growth")
 	flags.BoolVar(&s.large, "large", false, "measure growth with 100 million events too, which take 50 GB of the disk for each node")
 	flags.IntVar(&s.nodes, "nodes", 3, "nodes of the cluster; 1 lets growth fit on a smaller disk")
@@ -152,8 +152,9 @@ var all = []struct {
 	{"apply", (*bench).apply, "processor time of apply on recorded appends and runs; with -old and -old-sdk, divided by that version's"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
 	{"archive", (*bench).archive, "rate and memory during -full appends with an archive, divided by the same without; its lag; a replay"},
-	{"history", (*bench).history, "where, SQL and exports on -orders events, beside jq, PostgreSQL and DuckDB; after 'make outside'"},
-	{"join", (*bench).join, "SQL joins of 100,000 orders and their payments on a field of the data, divided by one scan"},
+	{"sql", (*bench).sql, "processor time of a group by and two joins on 200,000 events, divided by DuckDB's; after 'make outside'"},
+	{"where", (*bench).where, "time of searches in -orders events, divided by PostgreSQL's; after 'make outside'"},
+	{"history", (*bench).history, "exports of -orders events, appends beside searches, and subscriptions with filters; after 'make outside'"},
 }
 
 // usual are the parts that are measured unasked: all but the longest.
