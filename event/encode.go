@@ -2,7 +2,6 @@ package event
 
 import (
 	"slices"
-	"time"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -178,27 +177,34 @@ func DecodeEvent(b []byte) (Event, error) {
 	if err != nil {
 		return Event{}, err
 	}
+	// The names share one allocation.
+	names := string(h.ID) + string(h.Source) + string(h.Type) + string(h.Subject) + string(h.DataContentType) + string(h.DataSchema)
+	next := func(name []byte) string {
+		text := names[:len(name)]
+		names = names[len(name):]
+		return text
+	}
 	e := Event{
-		ID:              string(h.ID),
-		Source:          string(h.Source),
-		Type:            string(h.Type),
-		Subject:         string(h.Subject),
-		DataContentType: string(h.DataContentType),
-		DataSchema:      string(h.DataSchema),
+		ID:              next(h.ID),
+		Source:          next(h.Source),
+		Type:            next(h.Type),
+		Subject:         next(h.Subject),
+		DataContentType: next(h.DataContentType),
+		DataSchema:      next(h.DataSchema),
+		Time:            h.Time(),
 	}
 	if h.Data != nil {
 		e.Data = append(make([]byte, 0, len(h.Data)), h.Data...)
 	}
+	if h.extensions == 0 {
+		return e, nil
+	}
+	e.Extensions = make(map[string]Value, h.extensions)
 	for a := range h.attributes {
-		switch name := string(a.name); name {
-		case attrSubject, attrDataContentType, attrDataSchema:
-		case attrTime:
-			e.Time = time.Unix(a.num, int64(a.nanos)).UTC()
+		switch string(a.name) {
+		case attrSubject, attrDataContentType, attrDataSchema, attrTime:
 		default:
-			if e.Extensions == nil {
-				e.Extensions = make(map[string]Value)
-			}
-			e.Extensions[name] = Value{kind: a.kind, num: a.num, nanos: a.nanos, str: string(a.raw)}
+			e.Extensions[string(a.name)] = Value{kind: a.kind, num: a.num, nanos: a.nanos, str: string(a.raw)}
 		}
 	}
 	return e, nil

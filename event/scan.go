@@ -25,6 +25,11 @@ type Header struct {
 	encoded []byte
 	// sorted says that the attributes stand in ascending order of their names.
 	sorted bool
+	// timed says that the event has a time, which is in seconds and nanos.
+	timed      bool
+	extensions uint16 // their number
+	nanos      int32
+	seconds    int64
 }
 
 // DefaultStream returns the name of the stream that the event goes to if the append
@@ -38,12 +43,10 @@ func (h *Header) DefaultStream() []byte {
 
 // Time returns the event's own time, or the zero time if it has none.
 func (h *Header) Time() time.Time {
-	for a := range h.attributes {
-		if string(a.name) == attrTime {
-			return time.Unix(a.num, int64(a.nanos)).UTC()
-		}
+	if !h.timed {
+		return time.Time{}
 	}
-	return time.Time{}
+	return time.Unix(h.seconds, int64(h.nanos)).UTC()
 }
 
 // ScanHeader reads an encoded event without allocating. It accepts only one unambiguous CloudEvent
@@ -160,12 +163,15 @@ func (h *Header) keep(a *attribute) *Error {
 		if a.kind == want && a.num == minSeconds && a.nanos == 0 {
 			return Errorf(CodeInvalid, "time 0001-01-01T00:00:00Z: stands for no time")
 		}
+		h.timed, h.seconds, h.nanos = true, a.num, a.nanos
 	case AttrCorrelation, AttrPartitionKey, AttrKind:
+		h.extensions++
 		if a.kind == want {
 			h.keepExtension(a)
 		}
 		return nil
 	default:
+		h.extensions++
 		return nil
 	}
 	if a.kind != want {
