@@ -149,15 +149,20 @@ func (c *chunk) frame(p event.Position) []byte {
 }
 
 // record decodes the record at p, which the chunk must contain.
-func (c *chunk) record(p event.Position) (Record, error) {
+func (c *chunk) record(p event.Position) (r Record, err error) {
+	err = c.decode(p, &r)
+	return r, err
+}
+
+// decode is record without a copy of the result.
+func (c *chunk) decode(p event.Position, r *Record) error {
 	body, _, err := cutFrame(c.frame(p))
 	if err != nil {
-		return Record{}, err
+		return err
 	}
-	r, err := decodeRecord(body)
-	if err != nil {
-		return Record{}, fmt.Errorf("position %d: %w", p, err)
+	if err := r.decode(body); err != nil {
+		return fmt.Errorf("position %d: %w", p, err)
 	}
 	r.Position = p
-	return r, nil
+	return nil
 }

@@ -23,11 +23,12 @@ func FuzzDecodeRecord(f *testing.F) {
 	r.Actor, r.Cause, r.Origin = "token/ann", 1<<40, "far"
 	f.Add(appendRecord(nil, &r)[1:])
 	f.Fuzz(func(t *testing.T, b []byte) {
-		r, err := decodeRecord(b)
+		var r, again Record
+		err := r.decode(b)
 		if err != nil {
 			return
 		}
-		again, err := decodeRecord(appendRecord(nil, &r)[uvarintSize(uint64(r.bodySize())):])
+		err = again.decode(appendRecord(nil, &r)[uvarintSize(uint64(r.bodySize())):])
 		if err != nil || !same(&again, &r) {
 			t.Fatalf("got %+v, %v, want %+v", again, err, r)
 		}

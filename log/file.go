@@ -61,17 +61,22 @@ func (f *file) close() {
 
 // record returns the record at p. It aliases the file's pages or, of a packed segment, memory
 // that the next load uses again.
-func (f *file) record(p event.Position) (Record, error) {
+func (f *file) record(p event.Position) (r Record, err error) {
+	err = f.decode(p, &r)
+	return r, err
+}
+
+// decode is record without a copy of the result.
+func (f *file) decode(p event.Position, r *Record) error {
 	if !f.chunk.contains(p) {
 		if err := f.load(p); err != nil {
-			return Record{}, err
+			return err
 		}
 	}
-	r, err := f.chunk.record(p)
-	if err != nil {
-		return Record{}, unreadable(f.segment.path, string(bucketRecords), positionKey(f.chunk.first), err)
+	if err := f.chunk.decode(p, r); err != nil {
+		return unreadable(f.segment.path, string(bucketRecords), positionKey(f.chunk.first), err)
 	}
-	return r, nil
+	return nil
 }
 
 // load makes the chunk with p the current one. There is no gap between chunks:

@@ -26,23 +26,37 @@ type listReader struct {
 	prefix  []byte // the rows' keys without the position
 	reverse bool
 
-	key []byte           // scratch
-	row []event.Position // the row at the cursor; empty before the first seek
-	at  event.Position   // the position that seek returned last, for union; 0: none
+	key   []byte           // scratch
+	row   []event.Position // the row at the cursor; empty before the first seek
+	index int              // in the row, of the last answer; only a guess at the place of the next
+	at    event.Position   // the position that seek returned last, for union; 0: none
 }
 
 func (l *listReader) seek(p event.Position) (event.Position, error) {
-	// As p only moves on, the row has the answer unless p is beyond it.
-	if n := len(l.row); n == 0 || !l.reverse && p > l.row[n-1] || l.reverse && p < l.row[0] {
-		if err := l.move(p); err != nil || len(l.row) == 0 {
-			return 0, err
-		}
+	if found := l.seekInRow(p); found != 0 {
+		return found, nil
 	}
-	i, found := slices.BinarySearch(l.row, p)
-	if l.reverse && !found {
-		i-- // row[0] <= p, as move left it
+	if err := l.move(p); err != nil {
+		return 0, err
 	}
-	return l.row[i], nil
+	return l.seekInRow(p), nil
+}
+
+// seekInRow returns 0 if the row is empty, or p is beyond it. As p only moves on, the row has the answer otherwise.
+func (l *listReader) seekInRow(p event.Position) event.Position {
+	n := len(l.row)
+	if n == 0 || !l.reverse && p > l.row[n-1] || l.reverse && p < l.row[0] {
+		return 0
+	}
+	i := l.index + 1 // most reads take one position after the other
+	if i >= n || l.row[i-1] >= p || l.row[i] < p {
+		i, _ = slices.BinarySearch(l.row, p)
+	}
+	if l.reverse && (i == n || l.row[i] != p) {
+		i--
+	}
+	l.index = i
+	return l.row[i]
 }
 
 // move reads the row that has the answer for p, which the current one has not.

@@ -55,8 +55,8 @@ func (r *Reader) Next() bool {
 			p = r.hi
 		}
 		// The common case needs no guard: the chunk was read when it was verified.
-		if r.part.find == nil && !r.part.tail && r.part.contains(p) && r.file.chunk.contains(p) {
-			r.record, r.err = r.file.record(p)
+		if p := r.foundInMemory(p); p >= r.lo && p <= r.hi && r.part.contains(p) && r.file.chunk.contains(p) {
+			r.err = r.file.decode(p, &r.record)
 			r.pass(p)
 			if r.err != nil {
 				break
@@ -73,6 +73,20 @@ func (r *Reader) Next() bool {
 	r.record = Record{}
 	r.release()
 	return false
+}
+
+// foundInMemory returns the part's next position from p on, if no page must be read to know it. Otherwise it returns 0.
+func (r *Reader) foundInMemory(p event.Position) event.Position {
+	if r.part.tail || !r.part.contains(p) {
+		return 0
+	}
+	switch find := r.part.find.(type) {
+	case nil:
+		return p
+	case *listReader:
+		return find.seekInRow(p)
+	}
+	return 0
 }
 
 // shows reports whether a record that was found is one to return: no list says that it was purged,
@@ -132,7 +146,7 @@ func (r *Reader) look(p event.Position) (found bool, err error) {
 	if r.part.tail {
 		r.record = *r.snapshot.at(p)
 		r.record.Roll = false
-	} else if r.record, err = r.file.record(p); err != nil {
+	} else if err := r.file.decode(p, &r.record); err != nil {
 		return false, err
 	}
 	r.pass(p)

@@ -123,35 +123,34 @@ func appendErased(dst []byte, r *Record) []byte {
 	return append(dst, r.Stream...)
 }
 
-// decodeRecord reads the n bytes of a record. Stream and Event alias b; the
+// decode reads the n bytes of a record into r. Stream and Event alias b; the
 // position is the caller's to set.
-func decodeRecord(b []byte) (Record, error) {
+func (r *Record) decode(b []byte) error {
 	if len(b) < 8 {
-		return Record{}, errRecord
+		return errRecord
 	}
-	stamp := int64(binary.LittleEndian.Uint64(b))
+	*r = Record{Stamp: int64(binary.LittleEndian.Uint64(b))}
 	b = b[8:]
 	revision, n := binary.Uvarint(b)
 	if n <= 0 {
-		return Record{}, errRecord
+		return errRecord
 	}
 	b = b[n:]
-	var r Record
 	if revision == 0 {
 		var err error
 		if revision, b, err = r.decodeFields(b); err != nil {
-			return Record{}, err
+			return err
 		}
 	}
 	length, n := binary.Uvarint(b)
 	if n <= 0 || length > uint64(len(b)-n) {
-		return Record{}, errRecord
+		return errRecord
 	}
 	b = b[n:]
-	r.Revision, r.Stamp = event.Revision(revision), stamp
+	r.Revision = event.Revision(revision)
 	r.Stream = unsafe.String(unsafe.SliceData(b), int(length))
 	r.Event = b[length:len(b):len(b)]
-	return r, nil
+	return nil
 }
 
 // decodeFields reads the fields of a record, which alias b, and returns the revision after them.

@@ -214,6 +214,7 @@ func (s *Scan) Batch(emit func(*log.Record) (bytes int, err error)) (events int,
 		s.firstRights = new(rights)
 	}
 	hidden := 0
+	var record log.Record // one for all: emit makes it escape
 	searched := s.Search.newBatch()
 	most := BatchBytes
 	if s.isTight {
@@ -227,7 +228,7 @@ func (s *Scan) Batch(emit func(*log.Record) (bytes int, err error)) (events int,
 			s.move(window.From, window.To)
 			return events, s.hi < s.Lo || !s.Query.Reverse && s.Lo > v.Journal().Last(), nil
 		}
-		record := r.Record()
+		record = r.Record()
 		hides, err := rights.HidesIn(v, &s.Query, &record)
 		if err != nil {
 			return events, false, err
