@@ -50,9 +50,26 @@ func (w *Where) NewFindings() (f Findings) {
 	return f
 }
 
-// Skips is Excludes for a search with findings. It skips no event that may have an unseen path.
+// Skips reports whether a search may leave out Matches and Note for an event, because the event cannot match. It skips no
+// event that may have an unseen path. Reset the cache before its next use.
 func (f *Findings) Skips(w *Where, encoded []byte, cache *Cache) bool {
-	if f.events < thoroughEvents || w == nil || len(w.needle) == 0 {
+	if f.events < thoroughEvents || w == nil {
+		return false
+	}
+	switch {
+	case f.lacksNeedle(w, encoded, cache):
+		f.rough = true
+	case f.unseen == 0 && w.glances && w.root.failsAtAGlance(encoded, evaluation{strict: w.strict}, cache):
+	default:
+		return false
+	}
+	f.events++
+	return true
+}
+
+// lacksNeedle is Excludes for a search with findings.
+func (f *Findings) lacksNeedle(w *Where, encoded []byte, cache *Cache) bool {
+	if len(w.needle) == 0 {
 		return false
 	}
 	required := w.needle
@@ -67,8 +84,6 @@ func (f *Findings) Skips(w *Where, encoded []byte, cache *Cache) bool {
 			return false
 		}
 	}
-	f.events++
-	f.rough = true
 	return true
 }
 

@@ -3,6 +3,7 @@ package filter
 import (
 	"bytes"
 	"encoding/json/jsontext"
+	"math/bits"
 	"strconv"
 	"unicode/utf8"
 )
@@ -16,11 +17,26 @@ const malformed = -1
 // find appends the JSON texts to which the steps lead. It appends nothing if data is not JSON.
 func find(dst [][]byte, data []byte, steps []step) [][]byte {
 	s := scanner{data: data, steps: steps, found: dst}
-	after := s.value(skipSpace(data, 0), 0, true)
-	if after == malformed || skipSpace(data, after) < len(data) || len(s.found) > len(dst) && !utf8.Valid(data) {
+	if !s.all(true) || len(s.found) > len(dst) && !utf8.Valid(data) {
 		return dst
 	}
 	return s.found
+}
+
+// Child is a member of an object, or an element of an array.
+type Child struct {
+	Name  []byte // a JSON string with its quotation marks; nil for an element
+	Value []byte
+}
+
+// Children appends the members or elements of the outermost value, as parts of data. It also returns how deeply objects and
+// arrays are nested. If data is not valid JSON in UTF-8, it appends nothing, and valid is false.
+func Children(dst []Child, data []byte) (_ []Child, depth int, valid bool) {
+	s := scanner{data: data, lists: true, children: dst}
+	if !s.all(false) || !utf8.Valid(data) {
+		return dst, 0, false
+	}
+	return s.children, s.deepest, true
 }
 
 // scanner checks JSON and follows a path in one pass. Its methods take the offset of a value, and
@@ -30,6 +46,16 @@ type scanner struct {
 	data  []byte
 	steps []step
 	found [][]byte
+
+	lists    bool // the children of the outermost value
+	children []Child
+	deepest  int
+}
+
+// all reports whether the data is one value.
+func (s *scanner) all(onPath bool) bool {
+	after := s.value(skipSpace(s.data, 0), 0, onPath)
+	return after != malformed && skipSpace(s.data, after) == len(s.data)
 }
 
 func (s *scanner) value(i, depth int, onPath bool) (after int) {
@@ -60,6 +86,7 @@ func (s *scanner) object(i, depth int, onPath bool) int {
 	if depth == maxNesting {
 		return malformed
 	}
+	s.deepest = max(s.deepest, depth+1)
 	b, before := s.data, len(s.found)
 	i = skipSpace(b, i+1)
 	if byteAt(b, i) == '}' {
@@ -70,7 +97,8 @@ func (s *scanner) object(i, depth int, onPath bool) int {
 		if after == malformed {
 			break
 		}
-		wanted := onPath && isName(b[i:after], s.steps[depth].name)
+		name := b[i:after]
+		wanted := onPath && isName(name, s.steps[depth].name)
 		if wanted {
 			s.found = s.found[:before] // of repeated names the last counts
 		}
@@ -78,7 +106,12 @@ func (s *scanner) object(i, depth int, onPath bool) int {
 		if byteAt(b, i) != ':' {
 			break
 		}
-		i = skipSpace(b, s.value(skipSpace(b, i+1), depth+1, wanted))
+		i = skipSpace(b, i+1)
+		after = s.value(i, depth+1, wanted)
+		if depth == 0 && s.lists && after != malformed {
+			s.children = append(s.children, Child{name, b[i:after]})
+		}
+		i = skipSpace(b, after)
 		if byteAt(b, i) != ',' {
 			return skipWord(b, i, "}")
 		}
@@ -91,6 +124,7 @@ func (s *scanner) array(i, depth int, onPath bool) int {
 	if depth == maxNesting {
 		return malformed
 	}
+	s.deepest = max(s.deepest, depth+1)
 	b := s.data
 	i = skipSpace(b, i+1)
 	if byteAt(b, i) == ']' {
@@ -98,7 +132,11 @@ func (s *scanner) array(i, depth int, onPath bool) int {
 	}
 	for index := 0; ; index++ {
 		wanted := onPath && (s.steps[depth].kind == toAllElements || s.steps[depth].index == index)
-		i = skipSpace(b, s.value(i, depth+1, wanted))
+		after := s.value(i, depth+1, wanted)
+		if depth == 0 && s.lists && after != malformed {
+			s.children = append(s.children, Child{Value: b[i:after]})
+		}
+		i = skipSpace(b, after)
 		if byteAt(b, i) != ',' {
 			return skipWord(b, i, "]")
 		}
@@ -172,6 +210,13 @@ var escaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n
 
 func skipString(b []byte, i int) int {
 	for i++; i < len(b); i++ {
+		for ; i+wordBytes < len(b); i += wordBytes {
+			w := wordAt(b, i)
+			if special := bytesBelow(w^inEachByte*'"', 1) | bytesBelow(w^inEachByte*'\\', 1) | bytesBelow(w, ' '); special != 0 {
+				i += bits.TrailingZeros64(special) / 8
+				break
+			}
+		}
 		switch c := b[i]; {
 		case c == '"':
 			return i + 1

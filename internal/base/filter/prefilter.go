@@ -13,7 +13,7 @@ func (w *Where) Excludes(encoded []byte, cache *Cache) bool {
 
 func lacks(encoded, text []byte, cache *Cache) bool {
 	// An escape could spell the text in another way.
-	if bytes.Contains(encoded, text) || bytes.IndexByte(encoded, '\\') >= 0 {
+	if index(encoded, text) >= 0 || bytes.IndexByte(encoded, '\\') >= 0 {
 		return false
 	}
 	cache.work += len(encoded)

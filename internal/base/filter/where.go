@@ -16,6 +16,7 @@ type Where struct {
 	strict      bool
 	needle      []byte // see Excludes
 	needleField int
+	glances     bool // a search tries failsAtAGlance
 }
 
 // IsRelative reports whether the filter has a time that counts back, such as "1d".

@@ -37,6 +37,7 @@ func ParseWhere(text string, now time.Time) (*Where, error) {
 	}
 	w := &Where{root: root, fields: b.fields, relative: b.relative, converts: b.converts, overrules: b.overrules}
 	w.needle, w.needleField = root.needle()
+	w.glances = len(b.comparisons) <= few // each one searches the whole event
 	return w, nil
 }
 
