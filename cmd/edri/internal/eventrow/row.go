@@ -16,7 +16,12 @@ var Names = []string{
 // Data returns the columns data and bytes. At most one of them is not nil. The column data has only
 // valid JSON in UTF-8, so no event makes a function of JSON fail.
 func Data(e *event.Recorded) (text, other []byte) {
-	if event.IsJSONType(e.DataContentType) && utf8.Valid(e.Data) && json.Valid(e.Data) {
+	return DataBy(func(data []byte) bool { return utf8.Valid(data) && json.Valid(data) }, e)
+}
+
+// DataBy is Data for a caller that has its own test for valid JSON in UTF-8.
+func DataBy(isValid func([]byte) bool, e *event.Recorded) (text, other []byte) {
+	if event.IsJSONType(e.DataContentType) && isValid(e.Data) {
 		return e.Data, nil
 	}
 	return nil, e.Data

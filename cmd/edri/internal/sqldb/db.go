@@ -49,6 +49,8 @@ type DB struct {
 	arrow  *sqlite3.Stmt // SQLite's own -> operator
 	rows   atomic.Int64
 
+	documents documents
+
 	zone     zone
 	calendar *calendar // nil in UTC
 
@@ -86,7 +88,7 @@ func Open(ctx context.Context, c *client.Client, cfg Config) (*DB, error) {
 		db.registerSum(),
 		db.registerCalendar(ctx),
 		db.registerHints(),
-		eventsTable().register(db),
+		eventsTable(&db.documents).register(db),
 		keysTable().register(db),
 		runsTable().register(db),
 		stepsTable().register(db),

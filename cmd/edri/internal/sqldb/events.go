@@ -21,8 +21,12 @@ import (
 // name, so a plain word would change the meaning of existing statements.
 const timeOrStamp = "_time"
 
-func eventsTable() *table[event.Recorded] {
+func eventsTable(seen *documents) *table[event.Recorded] {
 	type row = event.Recorded
+	dataOf := func(e *row) any {
+		text, _ := eventrow.DataBy(seen.isValid, e)
+		return rawText(text)
+	}
 	return &table[row]{
 		name: "events", ordered: true, size: 1e7, read: readEvents, keeps: keepsEvents,
 		rowID: func(e *row) int64 { return int64(e.Position) },
@@ -70,11 +74,6 @@ func timeOrStampOf(e *event.Recorded) any {
 		return e.Stamp
 	}
 	return e.Time
-}
-
-func dataOf(e *event.Recorded) any {
-	text, _ := eventrow.Data(e)
-	return rawText(text)
 }
 
 func bytesOf(e *event.Recorded) any {

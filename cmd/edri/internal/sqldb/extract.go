@@ -48,36 +48,33 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 		return nil
 	}
 	known := s.pathOf(path)
-	text := known.findMember(document)
-	if text == "" {
-		var err error
-		text, err = s.db.findWithSQLite(document, path)
-		if err != nil {
-			return err
-		}
+	text, err := s.db.find(document, path, known.steps)
+	if err != nil {
+		return err
 	}
-	known.found = known.found || text != ""
+	known.found = known.found || len(text) > 0
 	if !known.found {
 		known.missed(document)
 	}
 	switch {
-	case text == "" || text == "null":
-	case text == "true" || text == "false":
-		ctx.ResultBool(text == "true")
-		known.source.meet(text == "true")
+	case len(text) == 0 || text[0] == 'n':
+	case text[0] == 't' || text[0] == 'f':
+		ctx.ResultBool(text[0] == 't')
+		known.source.meet(text[0] == 't')
 	case text[0] == '{' || text[0] == '[':
-		ctx.ResultText(text)
-		known.source.meetContainer(text)
+		container := string(text)
+		ctx.ResultText(container)
+		known.source.meetContainer(container)
 		if marksJSON {
 			ctx.ResultSubtype(jsonSubtype)
 		}
 	case text[0] == '"':
-		unquoted := filter.Unquote([]byte(text))
+		unquoted := filter.Unquote(text)
 		ctx.ResultRawText(unquoted)
 		if known.source != nil {
 			known.source.meet(string(unquoted))
 		}
-	case !setNumber(ctx, text, known.source):
+	case !setNumber(ctx, string(text), known.source):
 		s.blame(document.Text())
 		s.fail(s.mistake(path.Text(), fmt.Sprintf("the number %.60s has too many digits for SQLite", text),
 			"-> keeps its text, for decimal_sum, decimal_mul and decimal_cmp; cast(... -> ... as real) rounds it"))
@@ -88,16 +85,25 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 	return nil
 }
 
-// findWithSQLite returns a value as JSON, or "" if it is missing.
-func (db *DB) findWithSQLite(document, path sqlite3.Value) (string, error) {
+// find returns a value as JSON, which is empty if the value is missing. It is valid until the next call.
+func (db *DB) find(document, path sqlite3.Value, steps []pathStep) ([]byte, error) {
+	if steps != nil && document.Type() == sqlite3.TEXT {
+		if value, sure := db.documents.find(document.RawText(), steps); sure {
+			return value, nil
+		}
+	}
+	return db.findWithSQLite(document, path)
+}
+
+func (db *DB) findWithSQLite(document, path sqlite3.Value) ([]byte, error) {
 	defer db.arrow.Reset()
 	if err := errors.Join(db.arrow.BindValue(1, document), db.arrow.BindValue(2, path)); err != nil {
-		return "", err
+		return nil, err
 	}
 	if !db.arrow.Step() {
-		return "", db.arrow.Err()
+		return nil, db.arrow.Err()
 	}
-	return db.arrow.ColumnText(0), nil
+	return bytes.Clone(db.arrow.ColumnRawText(0)), nil
 }
 
 // jsonPath is a path that a statement has given to ->>.
@@ -107,9 +113,7 @@ type jsonPath struct {
 	// Until then, misses counts the rows, and other is a similar path that one of them has.
 	misses        uint64
 	parsed, other *filter.Path
-	// member and quoted are set if the path is one plain name.
-	member *filter.Path
-	quoted []byte
+	steps         []pathStep // nil if only SQLite reads the path
 }
 
 func (s *statement) pathOf(path sqlite3.Value) *jsonPath {
@@ -128,12 +132,7 @@ func (s *statement) pathOf(path sqlite3.Value) *jsonPath {
 	if steps, ok := strings.CutPrefix(path.Text(), "$"); ok {
 		p.parsed, _ = filter.ParsePath("data" + steps) // nil for a syntax that only SQLite has
 	}
-	name := strings.TrimPrefix(path.Text(), "$.")
-	member, err := filter.ParsePath("data." + name)
-	if err == nil && !strings.ContainsAny(name, "$.[ \t\r\n") {
-		p.member = member
-		p.quoted = []byte(`"` + name + `"`)
-	}
+	p.steps = plainSteps(path.Text())
 	return p
 }
 
@@ -142,23 +141,6 @@ func (p *jsonPath) missed(document sqlite3.Value) {
 	if p.parsed != nil && p.other == nil && document.Type() == sqlite3.TEXT && filter.IsSampled(p.misses) {
 		p.other = p.parsed.OtherSpelling(document.RawText())
 	}
-}
-
-// findMember is a faster findWithSQLite for the usual case. It returns "" wherever the two could differ:
-// for repeated or escaped names, and for objects and arrays, which SQLite writes without white space.
-func (p *jsonPath) findMember(document sqlite3.Value) string {
-	if p.member == nil || document.Type() != sqlite3.TEXT {
-		return ""
-	}
-	text := document.RawText()
-	if bytes.Count(text, p.quoted) != 1 || bytes.IndexByte(text, '\\') >= 0 {
-		return ""
-	}
-	values := p.member.Values(text)
-	if len(values) != 1 || values[0][0] == '{' || values[0][0] == '[' {
-		return ""
-	}
-	return string(values[0])
 }
 
 // setNumber sets the result to a number of JSON. It returns false if that would lose digits.
