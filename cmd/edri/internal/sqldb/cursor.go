@@ -25,9 +25,11 @@ type cursor[R any] struct {
 	table     *table[R]
 	statement *statement
 	filter    string
-	next      func() (R, error, bool)
+	next      func() (R, error, bool) // nil if the rows are in kept
 	stop      func()
+	kept      []R
 	sources   []*source // by column
+	readName  []byte    // memory for repeatedReadOf
 
 	more   bool
 	row    R
@@ -81,10 +83,15 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 	}
 	c.filter = chosen.filter
 	hints = slices.DeleteFunc(hints, hint.lacksColumns)
+	var rows iter.Seq2[R, error]
 	if len(hints) > 0 {
-		c.next, c.stop = iter.Pull2(c.lookUp(chosen, hints))
+		c.kept, rows = c.lookUp(chosen, hints)
 	} else {
-		c.next, c.stop = iter.Pull2(c.read(chosen, new(int)))
+		rows = c.read(chosen, new(int))
+	}
+	c.next = nil
+	if rows != nil {
+		c.next, c.stop = iter.Pull2(rows)
 	}
 	return c.Next()
 }
@@ -109,6 +116,14 @@ func (c *cursor[R]) read(chosen selection, count *int) iter.Seq2[R, error] {
 // Next reads the next row.
 func (c *cursor[R]) Next() (err error) {
 	clear(c.values)
+	if c.next == nil {
+		c.more = len(c.kept) > 0
+		if c.more {
+			c.row = c.kept[0]
+			c.kept = c.kept[1:]
+		}
+		return nil
+	}
 	c.row, err, c.more = c.next()
 	if c.filter != "" && event.CodeOf(err) == event.CodeInvalid {
 		err = c.statement.mistake(c.filter, err.Error(), "")

@@ -1,11 +1,11 @@
 package sqldb
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"iter"
 	"math"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,7 +95,7 @@ type keyQuery struct {
 // hint asks for the rows that have a key.
 type hint struct {
 	query   *keyQuery
-	columns map[int]int // by the query's parameter, from 0
+	columns []int // by the query's parameter, from 0; -1: unknown
 	key     string
 	// own is the column of a condition that is its own hint. Such a hint has no query.
 	own string
@@ -120,20 +120,20 @@ func (s *statement) addHint(hints []hint, column int, text string) ([]hint, erro
 	}
 	n, errQuery := strconv.Atoi(parts[1])
 	parameter, errParameter := strconv.Atoi(parts[2])
-	if errQuery != nil || errParameter != nil || n < 0 || n >= len(s.joins.keyQueries) {
+	if errQuery != nil || errParameter != nil || n < 0 || n >= len(s.joins.keyQueries) || uint(parameter) >= uint(s.joins.keyQueries[n].parameters) {
 		return nil, errMatch
 	}
 	i := slices.IndexFunc(hints, func(h hint) bool { return h.query == &s.joins.keyQueries[n] })
 	if i < 0 {
 		i = len(hints)
-		hints = append(hints, hint{query: &s.joins.keyQueries[n], columns: map[int]int{}, key: parts[3]})
+		hints = append(hints, hint{query: &s.joins.keyQueries[n], columns: slices.Repeat([]int{-1}, s.joins.keyQueries[n].parameters), key: parts[3]})
 	}
 	hints[i].columns[parameter] = column
 	return hints, nil
 }
 
 // lacksColumns is true if some names of the hint's side belong to another table, or are computed by a subquery.
-func (h hint) lacksColumns() bool { return h.query != nil && len(h.columns) < h.query.parameters }
+func (h hint) lacksColumns() bool { return slices.Contains(h.columns, -1) }
 
 // repeatedRead stands for the reads that differ only in their keys, their ranges, and their conditions without an index.
 type repeatedRead[R any] struct {
@@ -145,30 +145,27 @@ type repeatedRead[R any] struct {
 }
 
 // lookUp returns at least the selected rows that have the hints' keys, in the order of a read.
-func (c *cursor[R]) lookUp(chosen selection, hints []hint) iter.Seq2[R, error] {
+// They are either kept, or come from a new read.
+func (c *cursor[R]) lookUp(chosen selection, hints []hint) (kept []R, read iter.Seq2[R, error]) {
 	// The node checks a read for deleted events if it has a stream or a start. Kept rows may have neither.
 	hasStart := slices.ContainsFunc(chosen.conditions, condition.isStart)
 	whole := slices.ContainsFunc(hints, func(h hint) bool { return h.indexed && (h.own == "stream" || hasStart) })
 	r := c.repeatedReadOf(chosen, hints, whole)
-	cost, least := c.costs(chosen, hints)
-	if r.kept == nil && r.cost >= max(r.tried/2, least) {
-		c.keep(r, selection{r.common, chosen.filter, chosen.reverse, whole}, hints)
-	}
 	if r.kept == nil {
-		r.cost += cost
-		return c.read(chosen, &r.cost)
+		cost, least := c.costs(chosen, hints)
+		if r.cost >= max(r.tried/2, least) {
+			c.keep(r, selection{r.common, chosen.filter, chosen.reverse, whole}, hints)
+		}
+		if r.kept == nil {
+			r.cost += cost
+			return nil, c.read(chosen, &r.cost)
+		}
 	}
 	var key string
 	for _, h := range hints {
 		key += h.key + "\x00"
 	}
-	return func(yield func(R, error) bool) {
-		for _, row := range r.kept[key] {
-			if !yield(row, nil) {
-				return
-			}
-		}
-	}
+	return r.kept[key], nil
 }
 
 // costs returns the cost of a read without its rows, and the least cost of reads that is worth an attempt to keep rows.
@@ -190,16 +187,27 @@ func (c *cursor[R]) costs(chosen selection, hints []hint) (cost, least int) {
 // repeatedReadOf adds a read to the reads like it. It drops their kept rows if those may lack a row of this read.
 func (c *cursor[R]) repeatedReadOf(chosen selection, hints []hint, whole bool) *repeatedRead[R] {
 	s := c.statement
-	name := fmt.Appendf(nil, "%s %q %t %t", c.table.name, chosen.filter, chosen.reverse, whole)
+	name := appendNames(c.readName[:0], c.table.name, chosen.filter, strconv.FormatBool(chosen.reverse), strconv.FormatBool(whole))
 	for _, h := range hints {
-		name = fmt.Appendf(name, " %s %v %v", h.own, h.columns, h.query)
+		name = appendNames(name, h.own)
+		if h.query != nil {
+			name = appendNames(name, h.query.sql)
+		}
+		for _, column := range h.columns {
+			name = appendNames(name, c.table.columns[column].name)
+		}
 	}
 	for _, cond := range chosen.conditions {
 		isHint := slices.ContainsFunc(hints, func(h hint) bool { return h.own == cond.column })
 		if cond.operator == "glob" || cond.operator == "=" && !isHint && !c.table.lacksIndex(cond) {
-			name = fmt.Appendf(name, " %s %#v", cond.column, cond.value)
+			text, isText := cond.value.(string)
+			if !isText {
+				text = fmt.Sprintf("%#v", cond.value)
+			}
+			name = appendNames(name, cond.column, strconv.FormatBool(isText), text)
 		}
 	}
+	c.readName = name
 	r, known := s.repeated[string(name)].(*repeatedRead[R])
 	if !known {
 		r = &repeatedRead[R]{common: slices.Clone(chosen.conditions)}
@@ -209,7 +217,7 @@ func (c *cursor[R]) repeatedReadOf(chosen selection, hints []hint, whole bool) *
 	}
 	before := len(r.common)
 	r.common = slices.DeleteFunc(r.common, func(old condition) bool {
-		return !slices.ContainsFunc(chosen.conditions, func(now condition) bool { return reflect.DeepEqual(old, now) })
+		return !slices.ContainsFunc(chosen.conditions, old.equals)
 	})
 	if len(r.common) < before && r.kept != nil {
 		s.keptBytes -= r.bytes
@@ -217,6 +225,14 @@ func (c *cursor[R]) repeatedReadOf(chosen selection, hints []hint, whole bool) *
 		r.tried = 0
 	}
 	return r
+}
+
+// appendNames appends texts in such a way that different lists give different bytes.
+func appendNames(dst []byte, texts ...string) []byte {
+	for _, text := range texts {
+		dst = append(binary.AppendUvarint(dst, uint64(len(text))), text...)
+	}
+	return dst
 }
 
 // keep tries to read all rows into r.kept. It reports no error: the rows that the statement asks for may not have it,

@@ -3,6 +3,7 @@ package sqldb
 import (
 	"fmt"
 	"iter"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -94,6 +95,16 @@ func (c condition) text() (text string, ok bool) {
 	return text, ok
 }
 
+func (c condition) equals(other condition) bool {
+	if c.column != other.column || c.operator != other.operator {
+		return false
+	}
+	if text, ok := c.value.(string); ok {
+		return other.value == text
+	}
+	return reflect.DeepEqual(c.value, other.value)
+}
+
 // isStart reports whether a condition gives a read of events its first position or stamp.
 func (c condition) isStart() bool {
 	return (c.column == "position" || c.column == "stamp") && c.operator[0] != '<'
@@ -144,6 +155,7 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 			rows /= 2
 		} else if operator == "match" {
 			plan = append(plan, t.columns[c.Column].name+" match")
+			info.ConstraintUsage[i].Omit = true // a hint is always true
 			rows *= narrowShare
 			wide = false
 		} else {
