@@ -15,6 +15,7 @@ const sqlEvents = 200_000
 // sqlQuestions are written in the SQL of edri. duckSQL translates them.
 var sqlQuestions = []struct{ name, sql string }{
 	{"group by", `select data->>'country', count(*), sum(data->>'total') from events where type = 'order.placed' group by 1 order by 1`},
+	{"group by on all events", `select type, count(*), max(data->>'order') from events group by 1 order by 1`},
 	{"join on the data", `select o.data->>'country', count(*), sum(o.data->>'total') from events o
 		left join events p on p.type = 'order.paid' and p.data->>'order' = o.data->>'order'
 		where o.type = 'order.placed' and p.type is null group by 1 order by 1`},

@@ -152,7 +152,7 @@ var all = []struct {
 	{"apply", (*bench).apply, "processor time of apply on recorded appends and runs; with -old and -old-sdk, divided by that version's"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
 	{"archive", (*bench).archive, "rate and memory during -full appends with an archive, divided by the same without; its lag; a replay"},
-	{"sql", (*bench).sql, "processor time of a group by and two joins on 200,000 events, divided by DuckDB's; after 'make outside'"},
+	{"sql", (*bench).sql, "processor time of groups and joins on 200,000 events, divided by DuckDB's; after 'make outside'"},
 	{"where", (*bench).where, "time of searches in -orders events, divided by PostgreSQL's; after 'make outside'"},
 	{"history", (*bench).history, "exports of -orders events, appends beside searches, and subscriptions with filters; after 'make outside'"},
 }
