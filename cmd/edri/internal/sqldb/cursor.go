@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unsafe"
 
 	"github.com/ncruces/go-sqlite3"
 
@@ -187,7 +188,7 @@ func setResult(ctx sqlite3.Context, value any) error {
 		ctx.ResultText(v)
 	case rawText:
 		if v != nil {
-			ctx.ResultRawText(v)
+			ctx.ResultText(unsafe.String(unsafe.SliceData(v), len(v))) // SQLite copies it; ResultRawText would copy it twice
 		}
 	case []byte:
 		if v != nil {

@@ -10,7 +10,8 @@ import (
 
 func (g generator) json(depth int) string {
 	if depth == 0 || g.IntN(4) == 0 {
-		return g.pick(`7`, `-0.50`, `1E3`, `"a"`, `""`, `"a b"`, `"\u00e4\n\""`, `true`, `null`, `[]`, `{}`, `0x10`, `'a'`, "\"\xff\"")
+		lax := g.pick(`0x10`, `'a'`, "\"\xff\"")
+		return g.pick(`7`, `-0.50`, `1E3`, `"a"`, `""`, `"a b"`, `"\u00e4\n\""`, `true`, `null`, `[]`, `{}`, lax)
 	}
 	isObject := g.IntN(4) > 0
 	var children []string
@@ -28,8 +29,11 @@ func (g generator) json(depth int) string {
 }
 
 func (g generator) path() string {
-	path := g.pick("$", "$", "$", "", "a", "b", "ä", "a-b", "0")
-	for range g.IntN(3) {
+	if g.IntN(4) == 0 {
+		return g.pick("$", "", "a", "b", "ä", "a-b", "0", "a.b", "[0]", "a[0]")
+	}
+	path := "$"
+	for range 1 + g.IntN(3) {
 		path += g.pick(".a", ".a", ".b", ".ä", ".a-b", ".0", "[0]", "[1]", "[01]", "[#-1]", `."a.b"`, ".")
 	}
 	return path
@@ -44,10 +48,11 @@ func TestDocumentsFindWhatSQLiteFinds(t *testing.T) {
 	defer arrow.Close()
 	g := generator{rand.New(rand.NewPCG(1, 2))}
 	texts := []string{"", `{"b":` + strings.Repeat("[", maxDepth) + strings.Repeat("]", maxDepth) + "}"}
+	texts = append(texts, make([]string, 6)...)
 	var seen documents
 	var found, missing int
 	for range 20_000 {
-		texts = append(texts[:min(len(texts), 2+g.IntN(8))], g.json(3)) // most texts come again
+		texts[2+g.IntN(len(texts)-2)] = g.json(3) // most texts come again
 		text, path := g.pick(texts...), g.path()
 		steps := plainSteps(path)
 		if steps == nil {

@@ -74,7 +74,10 @@ func (z zone) keyOf(value any) string {
 		return "x" + string(v)
 	case string:
 		text := strings.TrimSpace(v)
-		f, err := strconv.ParseFloat(text, 64) // an overflow gives infinity, as it does in SQLite
+		f, err := 0.0, strconv.ErrSyntax
+		if text != "" && strings.IndexByte("0123456789+-.iInN", text[0]) >= 0 { // an error of ParseFloat is slow
+			f, err = strconv.ParseFloat(text, 64) // an overflow gives infinity, as it does in SQLite
+		}
 		if errors.Is(err, strconv.ErrSyntax) {
 			return "'" + strings.ToLower(z.asOwnTime(strings.ToUpper(text)))
 		}
