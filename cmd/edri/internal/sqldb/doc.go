@@ -15,4 +15,5 @@
 //     operand, the origins keep examples of their values (sources.go), and value_checks.go judges the examples.
 //  7. A time without an offset shows the clock of one zone, in columns, comparisons and functions alike (zone.go).
 //  8. The additions that speed up a join change no result (joins.go).
+//  9. A path finds the same value as in SQLite, which decides all unusual cases (documents.go).
 package sqldb
