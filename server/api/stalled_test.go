@@ -150,14 +150,14 @@ func (d *deadlineCount) SetWriteDeadline(time.Time) error {
 	return nil
 }
 
-func TestAHealthyReaderGoesOnInSmallBatchesWhileTheBudgetIsExceeded(t *testing.T) {
+func TestAHealthyReaderGoesOnInSmallBatchesWhileHalfOfTheBudgetIsUsed(t *testing.T) {
 	t.Parallel()
 	const events = 2000
 	f := serve(t, Config{})
 	f.fill(events)
 	budget := f.service.Readers
 	budget.Patience = time.Hour
-	_ = budget.Send(new(deadlineCount), int(budget.Bytes)+1, func() error {
+	_ = budget.Send(new(deadlineCount), int(budget.Bytes)/2+1, func() error {
 		if got := f.positions(client.Query{Stream: "s"}); len(got) != events || !slices.IsSorted(got) {
 			t.Errorf("got %d events, want %d in order", len(got), events)
 		}

@@ -21,9 +21,9 @@ const (
 
 // ReaderBudget limits the memory of the batches that a node is sending to readers.
 //
-// No reader ever waits for the budget, so a stalled reader cannot stop another one. While the budget is exceeded,
-// new batches are small, and the node ends the streams that have waited longest. Their readers continue from their
-// cursors. The node ends no stream that has waited for less than Patience.
+// No reader ever waits for the budget, so a stalled reader cannot stop another one. While half of the budget is used,
+// new batches are small. While it is exceeded, the node ends the streams that have waited longest. Their readers
+// continue from their cursors. The node ends no stream that has waited for less than Patience.
 type ReaderBudget struct {
 	Bytes    int64         // readerBudget, except in tests
 	Patience time.Duration // readerPatience, except in tests
@@ -49,7 +49,11 @@ var _ WriteDeadliner = (*http.ResponseController)(nil)
 // Held returns the size of the batches that are being sent.
 func (b *ReaderBudget) Held() int64 { return b.held.Load() }
 
-// IsExceeded reports whether new batches must be small.
+// IsTight reports whether new batches must be small. That begins well before streams are ended, so that slow readers
+// do not keep ending each other.
+func (b *ReaderBudget) IsTight() bool { return b.Held() > b.Bytes/2 }
+
+// IsExceeded reports whether streams must be ended.
 func (b *ReaderBudget) IsExceeded() bool { return b.Held() > b.Bytes }
 
 // Send calls write, which keeps some bytes in memory until the stream has accepted them.

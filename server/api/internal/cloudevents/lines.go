@@ -146,7 +146,7 @@ func (t *textRead) catchUp(ctx context.Context) error {
 	defer textBuffers.Put(buffer)
 	for {
 		text := (*buffer)[:0]
-		if t.routes.Readers.IsExceeded() {
+		if t.routes.Readers.IsTight() {
 			text = nil // a small batch must not keep a large buffer
 		}
 		events, caughtUp, err := reading.NextBatch(ctx, t.routes.Service, t.scan, func(r *log.Record) (n int, err error) {

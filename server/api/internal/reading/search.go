@@ -75,7 +75,7 @@ func (s *Scan) CountFrom(began int64) (err error) {
 
 // NextBatch is scan.Batch within the node's limits. A search waits for a slot. The batch is empty if ctx ends meanwhile.
 func NextBatch(ctx context.Context, s *backend.Service, scan *Scan, emit func(*log.Record) (int, error)) (events int, caughtUp bool, err error) {
-	scan.isTight = s.Readers.IsExceeded()
+	scan.isTight = s.Readers.IsTight()
 	if scan.Search == nil {
 		return scan.Batch(emit)
 	}

@@ -87,6 +87,9 @@ func copyEvents(ctx context.Context, s *backend.Service, scan *reading.Scan, sen
 	}
 	var response []byte
 	for sent := 0; ; sent++ {
+		if sent > 0 {
+			auth.FlowOf(ctx).Await(ctx) // otherwise the send would wait for the rate limit, and count as a stall
+		}
 		response = response[:0]
 		events, caughtUp, err := reading.NextBatch(ctx, s, scan, func(r *log.Record) (int, error) {
 			before := len(response)
@@ -114,7 +117,7 @@ func copyEvents(ctx context.Context, s *backend.Service, scan *reading.Scan, sen
 		if err := ctx.Err(); err != nil {
 			return s.WhyEnded(err)
 		}
-		if cap(response) > backend.SmallBatch && (caughtUp || s.Readers.IsExceeded()) {
+		if cap(response) > backend.SmallBatch && (caughtUp || s.Readers.IsTight()) {
 			response = nil // a tail may sleep for long
 		}
 		if caughtUp {

@@ -48,6 +48,7 @@ func watchKeys(ctx context.Context, s *backend.Service, r *connect.Request[watch
 		return err
 	}
 	for {
+		auth.FlowOf(ctx).Await(ctx) // otherwise the send would wait for the rate limit, and count as a stall
 		_, caughtUp, err := reading.NextBatch(ctx, s, w.scan, w.take)
 		if err != nil {
 			return err
