@@ -45,8 +45,9 @@ type Found struct {
 	Counts Counts
 
 	scope     *Scope
-	runs      []engine.Run // oldest first, so parents come before their children
-	deleted   []engine.Run // the deleted runs outside the prefix that have left a history, oldest first
+	runs      []engine.Run     // oldest first, so parents come before their children
+	deleted   []engine.Run     // the deleted runs outside the prefix that have left a history, oldest first
+	starts    []event.Position // of all descendants outside the prefix, oldest first
 	schedules []string
 	delayed   []eventID
 	keys      map[string]bool // by BUCKET/KEY; true if the state has the key or its history
@@ -132,7 +133,7 @@ func (f *Found) findRuns(v *core.View) (err error) {
 	// A run whose parent is deleted is found only by its history.
 	origins := slices.Clone(f.scope.Origins)
 	for _, r := range descendants {
-		origins = append(origins, r.Number)
+		origins, f.starts = append(origins, r.Number), append(f.starts, r.History[0].Since)
 	}
 	if len(descendants) > 0 {
 		f.runs, err = engine.Family(v, f.scope.owns, sortedSet(origins))

@@ -133,11 +133,8 @@ func (d deleter) deleteRuns(ctx context.Context) error {
 			return err
 		}
 	}
-	// Only its start leads to a deleted run and its children, so the starts go last, and the newest first.
-	var starts []event.Position
-	for _, r := range d.found.deleted {
-		starts = append(starts, r.History[0].Since)
-	}
+	// Only their starts lead to a deleted run and to its children, so the starts go last, and the newest first.
+	starts := slices.Clone(d.found.starts)
 	positions = slices.DeleteFunc(positions, func(p event.Position) bool {
 		_, isStart := slices.BinarySearch(starts, p)
 		return isStart

@@ -46,7 +46,7 @@ func Family(v *core.View, chosen func(id string) bool, origins []uint64) (family
 	return family, it.Err()
 }
 
-// belongsByDetails reports whether a run has one of the origins, or a parent with a chosen id. That parent may be deleted.
+// belongsByDetails reports whether a run is or has one of the origins, or has a parent with a chosen id. That parent may be deleted.
 func belongsByDetails(v *core.View, r *rows.Run, chosen func(id string) bool, origins []uint64) (bool, error) {
 	row, err := v.Get(rows.Table, rows.NumberKey(rows.KindDetails, r.Number))
 	if err != nil {
@@ -56,8 +56,10 @@ func belongsByDetails(v *core.View, r *rows.Run, chosen func(id string) bool, or
 	if err != nil {
 		return false, err
 	}
-	if _, found := slices.BinarySearch(origins, OriginOf(publicRun(r), Lineage(d.Lineage))); found {
-		return true, nil
+	for _, number := range []uint64{r.Number, OriginOf(publicRun(r), Lineage(d.Lineage))} {
+		if _, found := slices.BinarySearch(origins, number); found {
+			return true, nil
+		}
 	}
 	parent, _, found := strings.CutLast(string(d.Parent), "/")
 	return found && chosen(parent), nil
