@@ -347,6 +347,8 @@ func TestAStalledUploadGivesWayOnlyToAPutOfItsNameThatNeedsTheRoom(t *testing.T)
 		refused("doc", size) // the upload is still under way
 		n.pass(10 * time.Second)
 		refused("other", size)
+		_, err = n.try("doc", data, blob.Options{Size: size, TTL: time.Hour})
+		n.want(err, event.CodeQuotaExceeded) // the stalled put could otherwise finish with a blob that expires
 		refused("doc", 4*blob.ChunkBytes)
 		n.want(n.store.Delete(ctx, n.put("doc", data[:1], blob.Options{Size: 1})), "")
 		n.want(n.store.Write(ctx, upload, 0, data[:blob.ChunkBytes]), "") // which shows that it is still there

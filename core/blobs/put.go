@@ -48,8 +48,8 @@ func (m *Machine) begin(tx *core.Tx, o *op) error {
 	return changeAges(tx, func() { tx.Put(e.ageKey(), []byte(o.Name)) })
 }
 
-// makeRoom deletes the stalled uploads with the name of a new upload, if that one fits only without them. They are
-// probably earlier tries of a program that was killed. The new upload cannot be refused after a deletion.
+// makeRoom deletes the stalled uploads with the name and the lifetime of a new upload, if that one fits only without
+// them. They are probably earlier tries of a program that was killed. The new upload cannot be refused after a deletion.
 func (m *Machine) makeRoom(tx *core.Tx, o *op) error {
 	prefix := kindUpload + o.Name + "/"
 	keys, err := keysUnder(tx, prefix, "", maxDeletedAtOnce)
@@ -63,7 +63,7 @@ func (m *Machine) makeRoom(tx *core.Tx, o *op) error {
 		if err != nil {
 			return err
 		}
-		if !strings.Contains(key[len(prefix):], "/") && tx.Now()-e.stamp >= int64(stalledAfter) {
+		if !strings.Contains(key[len(prefix):], "/") && e.lifetime == (lifetime{o.TTL, o.WithRun}) && tx.Now()-e.stamp >= int64(stalledAfter) {
 			stalled = append(stalled, e)
 			held += max(e.size, e.reserved)
 		}
