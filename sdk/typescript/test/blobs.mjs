@@ -131,3 +131,8 @@ test("corrupt bytes are an error before the last piece", async (t) => {
   equal((await pieces.next()).value.length, 4 * chunk);
   await rejects(pieces.next(), { code: "internal" });
 });
+
+test("an iterable with a member stream, such as a request of node:http2, is no file", async () => {
+  const request = Object.assign([Buffer.from("body")], { stream: {} });
+  ok((await read(await client.putBlob(request, { name: "http2" }))).equals(Buffer.from("body")));
+});

@@ -44,9 +44,14 @@ export async function putBlob(transport: Transport, data: BlobData, options: Blo
 
 /** With the size, a node refuses at once what does not fit. With the hash, it finds a blob that exists. */
 function knownOf(data: BlobData): Message {
-  if (!isBytes(data)) return "stream" in data ? { size: data.size } : {};
+  if (!isBytes(data)) return isFile(data) ? { size: data.size } : {};
   const sha256 = data.length <= maxPrehashedBytes ? createHash("sha256").update(data).digest("hex") : undefined;
   return { size: data.length, sha256 };
+}
+
+/** A request of node:http2 has a member "stream" too, which is no function. */
+function isFile(data: BlobData): data is Extract<BlobData, { stream: unknown }> {
+  return "stream" in data && typeof data.stream === "function";
 }
 
 /** Unlike instanceof, this also knows the arrays of another realm, such as Jest's. */
@@ -58,7 +63,7 @@ function isBytes(value: unknown): value is Uint8Array {
 async function* chunksOf(data: BlobData): AsyncGenerator<Uint8Array, void> {
   const chunk = new Uint8Array(chunkBytes);
   let filled = 0;
-  for await (let rest of isBytes(data) ? [data] : "stream" in data ? data.stream() : data) {
+  for await (let rest of isBytes(data) ? [data] : isFile(data) ? data.stream() : data) {
     if (!isBytes(rest)) throw new TypeError(`data of putBlob has yielded a ${typeof rest}: pass a stream of Uint8Array, without an encoding`);
     while (rest.length > 0) {
       const part = rest.subarray(0, chunkBytes - filled);
