@@ -15,14 +15,15 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 )
 
-// A language's program has four roles, by its arguments:
+// A language's program has five roles, by its arguments:
 //
 //	work                              is a worker of the workflow $BENCH_WORKFLOW, by default bench-steps
 //	append SECONDS                    appends with 64 calls under way, and prints the rate
 //	handle SECONDS SUBSCRIPTION MOST  handles 64 events at a time, up to MOST in all, and prints the rate
 //	trips SECONDS                     prints the latencies of distant.callLatencies, as a JSON array of nanoseconds
+//	scale CASE NAME N FILE            does a case of package scale, and prints its items and its processor time
 //
-// Go's side runs in this process.
+// Go's side runs in this process, except for the role scale.
 type language struct {
 	name    string
 	command []string // nil: Go

@@ -25,7 +25,7 @@ type settings struct {
 	binaries, dir string
 	old, postgres string
 	oldSDK, rates string
-	only          string
+	only, cases   string
 	rounds        int
 	duration      time.Duration
 	producers     string
@@ -46,6 +46,7 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos and steps (default: a temporary server)")
 	flags.StringVar(&s.dir, "dir", "", "folder for the nodes' data, on the disk to measure (default: a temporary one)")
 	flags.StringVar(&s.only, "only", strings.Join(usual, ","), "parts to measure, separated by commas")
+	flags.StringVar(&s.cases, "cases", "", "regular expression for the cases of scale, such as keys/list or /Python (default: all)")
 	flags.IntVar(&s.rounds, "rounds", 3, "rounds of append and read")
 	flags.DurationVar(&s.duration, "duration", 3*time.Second, "of each measurement of append")
 	flags.StringVar(&s.producers, "producers", "1,64,256,1024", "numbers of closed-loop producers")
@@ -92,6 +93,9 @@ func main() {
 }
 
 func run(ctx context.Context, s settings) (err error) {
+	if args := flag.Args(); len(args) == 6 && args[1] == "scale" {
+		return runAsClient(ctx, args)
+	}
 	parts, err := s.parts()
 	if err != nil {
 		return err
@@ -155,6 +159,7 @@ var all = []struct {
 	{"sql", (*bench).sql, "processor time of groups and joins on 200,000 events, divided by DuckDB's; after 'make outside'"},
 	{"where", (*bench).where, "time of searches in -orders events, divided by PostgreSQL's; after 'make outside'"},
 	{"history", (*bench).history, "exports of -orders events, appends beside searches, and subscriptions with filters; after 'make outside'"},
+	{"scale", (*bench).scale, "each feature through each interface, at a usual size and at ten times that size; -cases selects some"},
 }
 
 // usual are the parts that are measured unasked: all but the longest.

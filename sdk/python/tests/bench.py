@@ -1,9 +1,11 @@
-"""Python's side of `make bench ARGS='-only steps,versions'`. integration/bench/languages.go explains the roles."""
+"""Python's side of `make bench ARGS='-only steps,versions,scale'`. integration/bench/languages.go explains the roles."""
 
 import asyncio
 import os
 import sys
 import time
+from collections.abc import AsyncIterable, Awaitable, Callable
+from pathlib import Path
 from random import getrandbits, uniform
 from statistics import median_high
 
@@ -11,6 +13,7 @@ import edri
 from edri import flow
 
 UNDER_WAY = 64
+PIECE_BYTES = 100_000
 
 
 def work():
@@ -96,8 +99,82 @@ async def trips(seconds):
     await asyncio.gather(*(client.close() for client in clients))
 
 
+async def count_of(items: AsyncIterable[object], most: int = 0) -> int:
+    count = 0
+    async for _ in items:
+        count += 1
+        if count == most:
+            break
+    return count
+
+
+async def scale(case: str, name: str, n: int, file: str) -> None:
+    client = edri.AsyncClient()
+
+    def event(type: str = "bench.order") -> edri.Event:
+        return edri.Event(type, [order() for _ in range(7)])
+
+    async def each(call: Callable[[str], Awaitable[object]]) -> int:
+        numbers = iter(range(n))
+
+        async def repeat() -> None:
+            for i in numbers:
+                await call(f"{name}/o/{i * 2654435761 % 2**32:08x}")
+
+        await asyncio.gather(*(repeat() for _ in range(UNDER_WAY)))
+        return n
+
+    async def consume() -> int:
+        stop, handled = asyncio.Event(), 0
+
+        async def handle(_: edri.Delivery) -> None:
+            nonlocal handled
+            handled += 1
+            if handled == n:
+                stop.set()
+
+        await client.consume(name, handle, concurrency=UNDER_WAY, stop=stop)
+        return handled
+
+    async def complete(item: str) -> None:
+        await client.wait(await client.start("bench.steps", 3, id=item))
+
+    async def get_blob() -> int:
+        return sum([len(piece) async for piece in client.read_blob(Path(f"{file}.id").read_text())]) // PIECE_BYTES
+
+    async def put_blob() -> int:
+        with await asyncio.to_thread(Path(file).open, "rb") as content:
+            return (await client.put_blob(content, name=name)).size // PIECE_BYTES
+
+    async def show_owner() -> int:
+        return (await client.show_owner(f"{name}/o")).counts.keys
+
+    cases: dict[str, Callable[[], Awaitable[int]]] = {
+        "events/read": lambda: count_of(client.read(stream_prefix=f"{name}/")),
+        "events/append": lambda: each(lambda item: client.append(item, event())),
+        "keys/list": lambda: count_of(client.entries(name)),
+        "changes/watch": lambda: count_of(client.watch(name, start=1), n),
+        "keys/put": lambda: each(lambda item: client.put(item, event().data)),
+        "subscriptions/consume": consume,
+        "requests/call": lambda: each(lambda item: client.call(event("bench.asked"), stream=item)),
+        "delayed/append": lambda: each(lambda item: client.append_later(item, event(), delay=3600)),
+        "schedules/create": lambda: each(lambda item: client.schedule(item, edri.Append(item, event()), every=86400)),
+        "runs/list": lambda: count_of(client.runs()),
+        "runs/start": lambda: each(complete),
+        "history/read": lambda: count_of(client.history(name)),
+        "blobs/get": get_blob,
+        "blobs/put": put_blob,
+        "owners/show": show_owner,
+    }
+    async with client:
+        began = time.process_time_ns()
+        print(await cases[case](), time.process_time_ns() - began)
+
+
 if sys.argv[1] == "work":
     work()
+elif sys.argv[1] == "scale":
+    asyncio.run(scale(sys.argv[2], sys.argv[3], int(sys.argv[4]), sys.argv[5]))
 elif sys.argv[1] == "append":
     asyncio.run(append(float(sys.argv[2])))
 elif sys.argv[1] == "trips":

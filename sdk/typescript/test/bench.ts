@@ -1,9 +1,11 @@
-// TypeScript's side of `make bench ARGS='-only steps,versions'`. integration/bench/languages.go explains the roles.
-import { argv, env } from "node:process";
+// TypeScript's side of `make bench ARGS='-only steps,versions,scale'`. integration/bench/languages.go explains the roles.
+import { createReadStream, readFileSync } from "node:fs";
+import { argv, cpuUsage, env } from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, eventType, handler, step, work, workflow } from "edri";
 
 const underWay = 64;
+const pieceBytes = 100_000;
 const [role, seconds, subscription, most] = argv.slice(2);
 const since = (began: number) => (performance.now() - began) / 1000;
 
@@ -88,5 +90,65 @@ async function trips(): Promise<void> {
   await Promise.all(clients.map((client) => client.close()));
 }
 
-const roles: Record<string, () => Promise<void>> = { work: workflows, append, handle, trips };
+async function countOf(items: AsyncIterable<unknown>, most = Infinity): Promise<number> {
+  let count = 0;
+  const iterator = items[Symbol.asyncIterator]();
+  while (count < most && !(await iterator.next()).done) count++;
+  await iterator.return?.();
+  return count;
+}
+
+async function scale(): Promise<void> {
+  const [which, name, items, file] = argv.slice(3);
+  const n = Number(items);
+  const client = new Client();
+  const event = (type = "bench.order") => ({ type, data: Array.from({ length: 7 }, order) });
+  const each = async (call: (item: string) => Promise<unknown>) => {
+    let next = 0;
+    const repeat = async () => {
+      while (next < n) await call(`${name}/o/${(Math.imul(next++, 2654435761) >>> 0).toString(16)}`);
+    };
+    await Promise.all(Array.from({ length: underWay }, repeat));
+    return n;
+  };
+  const consume = async () => {
+    const stop = new AbortController();
+    let handled = 0;
+    const take = () => {
+      if (++handled === n) stop.abort();
+    };
+    await client.consume(name, take, { concurrency: underWay, signal: stop.signal });
+    return handled;
+  };
+  const getBlob = async () => {
+    let bytes = 0;
+    for await (const piece of client.readBlob(readFileSync(`${file}.id`, "utf8"))) bytes += piece.length;
+    return bytes / pieceBytes;
+  };
+  const cases: Record<string, () => Promise<number>> = {
+    "events/read": () => countOf(client.read({ streamPrefix: `${name}/` })),
+    "events/append": () => each((item) => client.append(item, event())),
+    "keys/list": () => countOf(client.entries(name)),
+    "changes/watch": () => countOf(client.watch(name, { start: 1 }), n),
+    "keys/put": () => each((item) => client.put(item, event().data)),
+    "subscriptions/consume": consume,
+    "requests/call": () => each((stream) => client.call(event("bench.asked"), { stream })),
+    "delayed/append": () => each((item) => client.appendLater(item, event(), { delayMs: 3_600_000 })),
+    "schedules/create": () =>
+      each((stream) => client.schedule(stream, { everyMs: 86_400_000, action: { op: "append", stream, event: event() } })),
+    "runs/list": () => countOf(client.runs()),
+    "runs/start": () => each(async (id) => client.wait(await client.start("bench.steps", 3, { id }))),
+    "history/read": () => countOf(client.history(name)),
+    "blobs/get": getBlob,
+    "blobs/put": async () => (await client.putBlob(createReadStream(file), { name })).size / pieceBytes,
+    "owners/show": async () => (await client.showOwner(`${name}/o`)).counts.keys,
+  };
+  const began = cpuUsage();
+  const handled = await cases[which]();
+  const { user, system } = cpuUsage(began);
+  console.log(handled, (user + system) * 1000);
+  await client.close();
+}
+
+const roles: Record<string, () => Promise<void>> = { work: workflows, append, handle, trips, scale };
 await roles[role]();

@@ -1,0 +1,97 @@
+package scale
+
+import (
+	"context"
+
+	"github.com/edri-io/edri/client"
+)
+
+// Job is a client's work: N items, whose names begin with Name.
+type Job struct {
+	Client *client.Client
+	URL    string
+	Name   string
+	N      int
+	File   string // a path for a file or a folder of the job
+}
+
+// Call does a job, and returns how many items it has handled.
+type Call func(Job, context.Context) (int, error)
+
+// Feature has the cases that share a node and its data.
+type Feature struct {
+	Name string
+	// Usual is the usual number of items, and Bytes is the size of one item.
+	Usual, Bytes int
+	// Fill stores the items. It may be nil.
+	Fill func(Job, context.Context) error
+	// Serve answers the cases' requests or runs, until ctx ends. It may be nil.
+	Serve func(Job, context.Context) error
+	Cases []Case
+}
+
+// Case is one use of a feature, through each interface that has it.
+type Case struct {
+	Name string
+	// Share is 0 for a case that reads the feature's items. Other cases work on new items, one for each Share stored items.
+	Share int
+	// Prepare runs before the measurement of each interface. It may be nil.
+	Prepare  func(Job, context.Context) error
+	Go, HTTP Call
+	SDKs     bool // Python and TypeScript have the case
+	// Command has the arguments of the command line, with the variables $name, $n, $file and $blob. It must print a line for
+	// each item, unless Says is set. A command with the variable $i runs once for each 100 items.
+	Command string
+	Says    string // a part of the command's output
+	Page    string // of the console; it must show $name
+}
+
+// Features is the table of all cases. In each feature, the cases that only read come first.
+var Features = []Feature{
+	{Name: "events", Usual: 2000, Bytes: storedBytes, Fill: Job.fillEvents, Cases: []Case{
+		{Name: "read", Go: Job.readEvents, HTTP: Job.httpReadEvents, SDKs: true, Command: "events query --stream-prefix $name/ -o jsonl", Page: "events"},
+		{Name: "streams", Go: Job.listStreams, HTTP: pages("Events/ListStreams", "streams", "name"), Command: "streams ls --prefix $name/ -o jsonl", Page: "streams"},
+		{Name: "export", Command: "events export $file --stream-prefix $name/ -o json", Says: "$n"},
+		{Name: "append", Share: 10, Go: Job.appendEvents, HTTP: Job.httpAppend, SDKs: true, Command: "events append --stream $name/$i --type bench.order"},
+		{Name: "import", Share: 1, Prepare: Job.writeRows, Command: "events import $file.jsonl --type bench.row --subject-column id -o json", Says: "$n"},
+	}},
+	{Name: "keys", Usual: 2000, Bytes: storedBytes, Fill: Job.fillKeys, Cases: []Case{
+		{Name: "list", Go: Job.listKeys, HTTP: pages("Keys/List", "keys", "key"), SDKs: true, Command: "kv ls $name/ -o jsonl", Page: "keys?bucket=default"},
+		{Name: "put", Share: 10, Go: Job.putKeys, HTTP: Job.httpPut, SDKs: true, Command: "kv put $name/$i value"},
+	}},
+	{Name: "changes", Usual: 10_000, Fill: Job.fillChanges, Cases: []Case{
+		{Name: "watch", Go: Job.watchKeys, HTTP: Job.httpWatch, SDKs: true, Command: "kv watch --prefix $name/ --from 1 --limit $n -o jsonl"},
+	}},
+	{Name: "subscriptions", Usual: 500, Fill: Job.fillSubscriptions, Cases: []Case{
+		{Name: "list", Go: Job.listSubscriptions, HTTP: pages("Subscriptions/List", "subscriptions", "name"), Command: "subscriptions ls --prefix $name -o jsonl", Page: "subscriptions"},
+		{Name: "consume", Share: 1, Prepare: Job.fillBacklog, Go: Job.consume, HTTP: Job.httpConsume, SDKs: true, Command: "subscriptions consume $name --limit $n -o jsonl"},
+	}},
+	{Name: "requests", Usual: 200, Serve: Job.respond, Cases: []Case{
+		{Name: "call", Share: 1, Go: Job.call, HTTP: Job.httpCall, SDKs: true, Command: "request call --stream $name/$i --type bench.asked"},
+	}},
+	{Name: "delayed", Usual: 2000, Bytes: storedBytes, Fill: Job.fillDelayed, Cases: []Case{
+		{Name: "list", Go: Job.listDelayed, HTTP: Job.httpListDelayed, Command: "events delayed ls --stream-prefix $name/ -o jsonl"},
+		{Name: "append", Share: 10, Go: Job.appendLater, HTTP: Job.httpAppendLater, SDKs: true, Command: "events append --stream $name/$i --type bench.order --deliver-at 1h"},
+		{Name: "cancel", Share: 1, Prepare: Job.fillDelayed, Command: "events delayed cancel --stream-prefix $name/", Says: "$n delayed events canceled"},
+	}},
+	{Name: "schedules", Usual: 1000, Fill: Job.fillSchedules, Cases: []Case{
+		{Name: "list", Go: Job.listSchedules, HTTP: pages("Schedules/List", "schedules", "name"), Command: "schedule ls --prefix $name/ -o jsonl", Page: "schedules"},
+		{Name: "create", Share: 5, Go: Job.createSchedules, HTTP: Job.httpCreateSchedules, SDKs: true, Command: "schedule create $name/$i --every 24h --type bench.order"},
+	}},
+	{Name: "runs", Usual: 2500, Bytes: itemBytes, Fill: Job.fillRuns, Serve: Job.work, Cases: []Case{
+		{Name: "list", Go: Job.listRuns, HTTP: Job.httpListRuns, SDKs: true, Command: "workflow ls -o jsonl", Page: "runs"},
+		{Name: "start", Share: 25, Go: Job.startRuns, HTTP: Job.httpStartRuns, SDKs: true, Command: "workflow start bench.steps --id $name/$i --input 3 --wait"},
+	}},
+	{Name: "history", Usual: 100, Bytes: resultBytes, Fill: Job.fillHistory, Cases: []Case{
+		{Name: "read", Go: Job.readHistory, SDKs: true, Command: "workflow history $name -o jsonl", Page: "history?id=$name"},
+		{Name: "show", Command: "workflow show $name", Says: "completed", Page: "run?id=$name"},
+	}},
+	{Name: "blobs", Usual: 100, Bytes: pieceBytes, Fill: Job.fillBlob, Cases: []Case{
+		{Name: "get", Go: Job.getBlob, HTTP: Job.httpGetBlob, SDKs: true, Command: "blob get -q $blob"},
+		{Name: "put", Share: 2, Prepare: Job.writePieces, Go: Job.putBlob, HTTP: Job.httpPutBlob, SDKs: true, Command: "blob put -q $name $file", Says: "$name"},
+	}},
+	{Name: "owners", Usual: 1000, Bytes: 2 * storedBytes, Fill: Job.fillOwner, Cases: []Case{
+		{Name: "show", Go: Job.showOwner, HTTP: Job.httpShowOwner, SDKs: true, Command: "owner show $name/o -o json", Says: "$n", Page: "owners?name=$name/o"},
+		{Name: "erase", Share: 1, Prepare: Job.fillOwner, Command: "owner erase $name/o -o json", Says: "$n"},
+	}},
+}
