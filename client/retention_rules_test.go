@@ -36,6 +36,10 @@ func TestRulesOfRetentionSpareWhatRunsNeed(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
+	// Otherwise the run's deletion may purge its history before the rule does, and only a rule drops the stream's row.
+	if _, err := c.SetRetention(ctx, client.RetentionChange{KeepRunHistory: new(true)}); err != nil {
+		t.Fatal(err)
+	}
 	keys := c.Bucket("default")
 	put := func(value string) event.Position {
 		t.Helper()
