@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strconv"
@@ -244,6 +245,28 @@ func TestAnErasureTakesTheBlobOfADeletedChild(t *testing.T) {
 	g.wantBlob(g.admin, ids[3], []byte("customer/b"))
 	if u := must[client.BlobUsage](t)(g.admin.BlobUsage(g.ctx)); u.Blobs != 2 || receipt.Counts.Blobs != 2 {
 		t.Errorf("%d blobs are left, and %d erased; want 2 and 2", u.Blobs, receipt.Counts.Blobs)
+	}
+}
+
+func TestABlobThatChildrenOfTwoOwnersHavePutGoesWithTheLastOwner(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	convert, digest := g.converter(), fmt.Sprintf("%x", sha256.Sum256([]byte("form")))
+	var id string
+	// The second put uploads the bytes again, and the third one skips the upload.
+	for _, put := range [][2]string{{"customer/a", ""}, {"customer/b", ""}, {"customer/c", digest}} {
+		convert(put[0], "")
+		id = must[client.Blob](t)(g.admin.PutBlob(g.ctx, "convert-1", strings.NewReader("form"), client.BlobOptions{SHA256: put[1]})).ID
+	}
+	for _, owner := range []string{"customer/a", "customer/b", "customer/c"} {
+		g.wantBlob(g.admin, id, []byte("form"))
+		if receipt := must[client.OwnerErasure](t)(g.admin.Owner(owner).Erase(g.ctx, client.RefuseOpenRuns)); receipt.Counts.Blobs != 1 {
+			t.Errorf("the receipt of %s counts %d blobs, want 1", owner, receipt.Counts.Blobs)
+		}
+	}
+	if u := must[client.BlobUsage](t)(g.admin.BlobUsage(g.ctx)); u.Blobs != 0 {
+		t.Errorf("%d blobs are left after the last owner", u.Blobs)
 	}
 }
 

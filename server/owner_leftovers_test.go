@@ -85,6 +85,36 @@ func TestAnErasureTakesTheKeptHistoriesOfDeletedDescendants(t *testing.T) {
 	}
 }
 
+func TestAnErasureDeletesAContinuedGrandchildWhoseParentAndFirstRunAreDeleted(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	leaf := workflows.Define("leaf", 1, func(_ workflows.Context, isFirst bool) (string, error) {
+		if isFirst {
+			return "", workflows.ContinueAsNew(false)
+		}
+		return "", nil
+	})
+	child := workflows.Define("child", 1, func(ctx workflows.Context, _ string) (string, error) {
+		return leaf.RunChild(ctx, true, workflows.ChildOptions{ID: "leaf"})
+	})
+	parent := workflows.Define("parent", 1, func(ctx workflows.Context, in string) (string, error) {
+		return child.RunChild(ctx, in, workflows.ChildOptions{ID: "child"})
+	})
+	defer g.workAs(access.Admin, parent, child, leaf)()
+	must[string](t)(g.startFlow(parent, "customer/a", "").Result(g.ctx))
+	last := must[client.Run](t)(g.admin.Run(g.ctx, client.RunID{ID: "leaf"}, client.Linearizable))
+	g.fine(g.admin.DeleteRun(g.ctx, client.RunID{ID: "leaf", Number: last.First}))
+	g.awaitCount(1, client.Query{Stream: "run/leaf", TypePrefix: workflows.HistoryPrefix + workflows.KindStarted})
+	must[client.Retention](t)(g.admin.SetRetention(g.ctx, client.RetentionChange{KeepRunHistory: new(true)}))
+	g.fine(g.admin.DeleteRun(g.ctx, client.RunID{ID: "child"}))
+
+	must[client.OwnerErasure](t)(g.admin.Owner("customer/a").Erase(g.ctx, client.RefuseOpenRuns))
+	if _, err := g.admin.Run(g.ctx, client.RunID{ID: "leaf"}, client.Linearizable); event.CodeOf(err) != event.CodeNotFound {
+		t.Errorf("got %v, want that the grandchild is deleted", err)
+	}
+}
+
 func TestARunTakesItsResponsesAlongAfterItsRequestsHaveLeftTheDisks(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

@@ -47,8 +47,8 @@ func setup(t *testing.T) *node {
 	n := &node{test: t, now: time.Hour, runs: map[string]bool{}}
 	table := timers.New()
 	m := blobs.New(table, blobs.Runs{
-		Exists:    func(_ *core.Tx, id string) (bool, error) { return n.runs[id], nil },
-		Ancestors: func(*core.Tx, string) ([]string, error) { return nil, nil },
+		Exists: func(_ *core.Tx, id string) (bool, error) { return n.runs[id], nil },
+		Origin: func(*core.Tx, string) (uint64, []string, error) { return 1, nil, nil },
 	})
 	text := func(b []byte) (string, error) { return string(b), nil }
 	other := core.StateMachine{

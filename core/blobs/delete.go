@@ -36,6 +36,13 @@ func (m *Machine) delete(tx *core.Tx, e *entry) error {
 	if err := m.dropLifetime(tx, e); err != nil {
 		return err
 	}
+	claims, err := readClaims(tx, e, math.MaxInt)
+	if err != nil {
+		return err
+	}
+	for _, c := range claims {
+		tx.Delete(e.claimKey(c.Origin))
+	}
 	tx.Delete([]byte(e.key))
 	positions := make([]event.Position, len(chunks))
 	for i, c := range chunks {

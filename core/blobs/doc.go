@@ -21,5 +21,6 @@
 //	o | BE8 floor | BE8 number   the entries by age: the name
 //	r | run id | 0 | id          the blobs that live as long as a run
 //	h | BE8 number | run id      the same, by blob
+//	n | BE8 number | BE8 origin  a Claim of the entry with that number: the ancestors
 //	t                            see totals
 package blobs

@@ -26,8 +26,8 @@ type Machine struct {
 type Runs struct {
 	// Exists reports whether a run has the id.
 	Exists func(tx *core.Tx, id string) (bool, error)
-	// Ancestors returns the ids of the runs above the child after which a blob is named.
-	Ancestors func(tx *core.Tx, name string) ([]string, error)
+	// Origin returns the fields of the Claim for a put with the name.
+	Origin func(tx *core.Tx, name string) (origin uint64, ancestors []string, err error)
 }
 
 // New returns the machine.
@@ -52,7 +52,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 			define(ops.WriteBlob, "write_blob", write),
 			define(ops.FinishBlob, "finish_blob", m.finish).Spares(),
 			define(ops.AbortBlob, "abort_blob", func(tx *core.Tx, o *op) error { return m.deleteKey(tx, uploadKey(o.Upload)) }).Spares(),
-			define(ops.DeleteBlob, "delete_blob", func(tx *core.Tx, o *op) error { return m.deleteKey(tx, o.blobKey()) }).Spares(),
+			define(ops.DeleteBlob, "delete_blob", m.deleteOrRelease).Spares(),
 			define(ops.SetBlobQuota, "set_blob_quota", setQuota).Spares(),
 		},
 		// No rule deletes chunks, so the pin stops no rule.

@@ -11,8 +11,9 @@ import (
 type op struct {
 	blob.Upload
 	blob.Options
-	index int
-	data  []byte
+	index  int
+	data   []byte
+	origin uint64 // of the claim that a deletion releases
 }
 
 func (o *op) encode() []byte {
@@ -25,6 +26,7 @@ func (o *op) encode() []byte {
 	b = wire.AppendUint(b, 6, uint64(o.TTL))
 	b = wire.AppendBytes(b, 7, o.WithRun)
 	b = wire.AppendUint(b, 8, uint64(o.index))
+	b = wire.AppendUint(b, 10, o.origin)
 	return wire.AppendBytes(b, 9, o.data)
 }
 
@@ -51,6 +53,8 @@ func decodeOp(b []byte) (o op, err error) {
 			f.SetInt(&o.index)
 		case 9:
 			f.SetBytes(&o.data)
+		case 10:
+			f.SetUint64(&o.origin)
 		default:
 			f.Unknown()
 		}

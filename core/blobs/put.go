@@ -29,13 +29,14 @@ func (m *Machine) begin(tx *core.Tx, o *op) error {
 	if err := m.checkLifetime(tx, e.lifetime); err != nil {
 		return err
 	}
+	var claim Claim
+	if claim.Origin, claim.Ancestors, err = m.runs.Origin(tx, o.Name); err != nil {
+		return err
+	}
 	if o.SHA256 != "" {
-		if exists, err := m.renew(tx, o.blobKey(), e.lifetime); exists || err != nil {
+		if exists, err := m.renew(tx, o.blobKey(), e.lifetime, claim); exists || err != nil {
 			return err
 		}
-	}
-	if e.ancestors, err = m.runs.Ancestors(tx, o.Name); err != nil {
-		return err
 	}
 	if err := m.makeRoom(tx, o); err != nil {
 		return err
@@ -44,6 +45,7 @@ func (m *Machine) begin(tx *core.Tx, o *op) error {
 		return err
 	}
 	e.number, e.floor, e.stamp = tx.Incarnation(), tx.Position()+1, tx.Now()
+	e.claim(tx, claim)
 	m.saveUntil(tx, e, e.stamp+int64(maxIdle))
 	return changeAges(tx, func() { tx.Put(e.ageKey(), []byte(o.Name)) })
 }
@@ -101,10 +103,17 @@ func (m *Machine) checkLifetime(tx *core.Tx, l lifetime) error {
 }
 
 // renew repeats the put of a blob, if the blob exists. The blob then lives as long as any of its puts has asked for.
-func (m *Machine) renew(tx *core.Tx, key string, wanted lifetime) (exists bool, err error) {
+func (m *Machine) renew(tx *core.Tx, key string, wanted lifetime, claim Claim) (exists bool, err error) {
 	e, err := readEntry(tx, key)
-	if e == nil || err != nil || e.lifetime == (lifetime{}) {
-		return e != nil, err
+	if e == nil || err != nil {
+		return false, err
+	}
+	first, err := firstClaim(tx, e)
+	if first.Origin != 0 { // a blob that was first put without a run must not go with a run
+		e.claim(tx, claim)
+	}
+	if err != nil || e.lifetime == (lifetime{}) {
+		return true, err
 	}
 	old := *e
 	if wanted == (lifetime{}) {
@@ -180,7 +189,11 @@ func (m *Machine) finish(tx *core.Tx, o *op) error {
 	if err := cmp.Or(checkWhole(tx, upload, o.Size), m.checkLifetime(tx, upload.lifetime)); err != nil {
 		return err
 	}
-	switch exists, err := m.renew(tx, o.blobKey(), upload.lifetime); {
+	claim, err := firstClaim(tx, upload)
+	if err != nil {
+		return err
+	}
+	switch exists, err := m.renew(tx, o.blobKey(), upload.lifetime, claim); {
 	case err != nil:
 		return err
 	case exists:
@@ -188,8 +201,7 @@ func (m *Machine) finish(tx *core.Tx, o *op) error {
 	}
 	m.timers.Cancel(tx, upload.timer)
 	tx.Delete([]byte(upload.key))
-	e := &entry{key: o.blobKey(), number: upload.number, floor: upload.floor, size: upload.size, stamp: tx.Now(), typ: upload.typ, lifetime: upload.lifetime,
-		ancestors: upload.ancestors}
+	e := &entry{key: o.blobKey(), number: upload.number, floor: upload.floor, size: upload.size, stamp: tx.Now(), typ: upload.typ, lifetime: upload.lifetime}
 	m.extend(tx, e, upload.lifetime)
 	return recount(tx, upload, e)
 }

@@ -3,7 +3,6 @@ package blobs
 import (
 	"bytes"
 	"encoding/binary"
-	"strings"
 	"time"
 
 	"github.com/edri-io/edri/core/timers"
@@ -21,6 +20,7 @@ const (
 	kindAge    = "o"
 	kindRun    = "r"
 	kindHolder = "h"
+	kindClaim  = "n"
 	kindTotals = "t"
 )
 
@@ -45,9 +45,7 @@ type entry struct {
 	stamp    int64          // when the blob was finished, or the upload was last written
 	typ      string
 	lifetime
-	// ancestors are the runs above the child after which the blob is named. They tell the blob's owner after these runs are gone.
-	ancestors []string
-	timer     timers.Timer // ends a blob's TTL, or an idle upload; zero if there is none
+	timer timers.Timer // ends a blob's TTL, or an idle upload; zero if there is none
 }
 
 // lifetime says when a blob is deleted. The zero value means: when a caller deletes it. Repeated puts may give a blob
@@ -88,8 +86,7 @@ func (e *entry) info() blob.Info {
 
 func (e *entry) encode() []byte {
 	row := appendNumbers([]byte{rowVersion}, int64(e.number), int64(e.floor), e.size, e.reserved, e.stamp, int64(e.ttl), e.timer.Due, int64(e.timer.Number))
-	row = wire.AppendText(wire.AppendText(row, e.typ), e.withRun)
-	return wire.AppendText(row, strings.Join(e.ancestors, "\n")) // no id has a control character
+	return wire.AppendText(wire.AppendText(row, e.typ), e.withRun)
 }
 
 func appendNumbers(row []byte, numbers ...int64) []byte {
@@ -122,9 +119,6 @@ func parseEntry(key string, row []byte) (*entry, error) {
 	e.timer.Number = r.Uvarint()
 	e.typ = string(r.Text())
 	e.withRun = string(r.Text())
-	if ancestors := r.Text(); len(ancestors) > 0 {
-		e.ancestors = strings.Split(string(ancestors), "\n")
-	}
 	return e, r.Done(store.ErrCorrupt, "row of a blob")
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"math"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -64,12 +65,10 @@ func List(v *core.View, prefix, after string, limit int) (list []blob.Info, more
 
 // Item is a blob or an upload.
 type Item struct {
-	ID        string // of an upload: its name, a slash and its key
-	IsUpload  bool
-	Size      int64
-	Stamp     int64          // of the last write
-	Began     event.Position // the next free position when the upload began
-	Ancestors []string       // the runs above the child after which the blob is named
+	ID       string // of an upload: its name, a slash and its key
+	IsUpload bool
+	Size     int64
+	Claims   []Claim
 }
 
 // All yields every blob and upload.
@@ -80,7 +79,11 @@ func All(v *core.View) iter.Seq2[Item, error] {
 			defer it.Close()
 			for it.Next() {
 				e, err := parseEntry(string(it.Key()), it.Value())
-				if !yield(Item{ID: e.id(), IsUpload: !e.isBlob(), Size: e.size, Stamp: e.stamp, Began: e.floor, Ancestors: e.ancestors}, err) {
+				item := Item{ID: e.id(), IsUpload: !e.isBlob(), Size: e.size}
+				if err == nil {
+					item.Claims, err = readClaims(viewTable{v}, e, math.MaxInt)
+				}
+				if !yield(item, err) {
 					return
 				}
 			}

@@ -41,7 +41,7 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 	s.Schedules = cron.New(s.Timers, s.Router, s.Keys, logger)
 	s.Workflows = engine.New(s.Timers, s.Router, logger)
 	s.Tunnels = tunnels.New(s.Timers, s.Router, logger)
-	s.Blobs = blobs.New(s.Timers, blobs.Runs{Exists: engine.HasRun, Ancestors: engine.Ancestors})
+	s.Blobs = blobs.New(s.Timers, blobs.Runs{Exists: engine.HasRun, Origin: engine.OriginOfName})
 	s.Workflows.OnIDFreed(s.Blobs.RunIDFreed)
 	s.Tunnels.IsKept = s.Types.IsKept
 	s.Router.Limits, s.Keys.Limits, s.Schedules.Limits, s.Workflows.Limits = limits, limits, limits, limits
@@ -51,6 +51,7 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 	s.Workflows.Tell(s.Schedules)
 	s.Workflows.Delay(s.Schedules)
 	s.Owners = owners.New(s.Blobs)
+	s.Workflows.OthersPurge = owners.DeletesData
 	return s
 }
 

@@ -52,7 +52,7 @@ type Found struct {
 	delayed   []eventID
 	keys      map[string]bool // by BUCKET/KEY; true if the state has the key or its history
 	ownBlobs  int             // the number of blobs and unfinished uploads under the prefix
-	runBlobs  []blobs.Item    // those of the runs outside the prefix
+	runBlobs  []blobs.Item    // those of the runs outside the prefix, each with only the owner's claims
 
 	streams   []core.StreamHead // also those without events
 	histories map[string]bool   // by the ids of runs; false if the history is hidden already, but may lead to requests
@@ -157,19 +157,21 @@ func (f *Found) findRuns(v *core.View) (err error) {
 // findBlobs also finds the blobs of runs outside the prefix, since a step names a blob after its run by default. It reads
 // all rows of blobs, because such a run may be deleted.
 func (f *Found) findBlobs(v *core.View) error {
-	outside := f.outside(f.runs)
+	origins, err := f.originsOutside(v)
+	if err != nil {
+		return err
+	}
+	isOthers := func(c blobs.Claim) bool { return !origins[c.Origin] && !slices.ContainsFunc(c.Ancestors, f.scope.owns) }
 	for b, err := range blobs.All(v) {
 		if err != nil {
 			return err
 		}
 		name, _, _ := strings.CutLast(b.ID, "/")
-		ofRun, err := beganDuring(v, b, runsAbove(v, outside, name))
+		b.Claims = slices.DeleteFunc(b.Claims, isOthers)
 		switch {
-		case err != nil:
-			return err
 		case f.scope.owns(name):
 			f.ownBlobs++
-		case ofRun || slices.ContainsFunc(b.Ancestors, f.scope.owns):
+		case len(b.Claims) > 0:
 			f.runBlobs = append(f.runBlobs, b)
 		default:
 			continue
@@ -182,26 +184,26 @@ func (f *Found) findBlobs(v *core.View) error {
 	return nil
 }
 
-// beganDuring reports whether an upload began while one of the runs had its id. Another run with that id may have another owner.
-func beganDuring(v *core.View, b blobs.Item, runs []engine.Run) (bool, error) {
-	for _, r := range runs {
-		from, to, err := timeOf(v, r)
-		// A retry has the first position of the original, so its time counts too.
-		if err != nil || b.Began > from && b.Began <= to && b.Stamp >= r.Started {
-			return err == nil, err
-		}
+// originsOutside returns the origins of the owner's runs outside the prefix; see engine.OriginOf.
+func (f *Found) originsOutside(v *core.View) (map[uint64]bool, error) {
+	origins := map[uint64]bool{}
+	for _, origin := range f.scope.Origins {
+		origins[origin] = true
 	}
-	return false, nil
-}
-
-// runsAbove returns the runs whose id is a name, or its longest beginning before a slash that any run has had as its id.
-func runsAbove(v *core.View, runs map[string][]engine.Run, name string) []engine.Run {
-	for found := len(runs) > 0; found; name, _, found = strings.CutLast(name, "/") {
-		if _, err := v.Stream(event.RunStreamPrefix + name); event.CodeOf(err) != event.CodeNotFound {
-			return runs[name]
-		}
+	for _, r := range f.deleted {
+		origins[r.Number] = true
 	}
-	return nil
+	for _, r := range f.runs {
+		if f.scope.owns(r.ID) {
+			continue
+		}
+		lineage, err := engine.LineageOf(v, r.Number)
+		if err != nil {
+			return nil, err
+		}
+		origins[engine.OriginOf(r, lineage)] = true
+	}
+	return origins, nil
 }
 
 // outside returns those of some runs that lie outside the prefix, by their ids.
@@ -213,21 +215,6 @@ func (f *Found) outside(some []engine.Run) map[string][]engine.Run {
 		}
 	}
 	return runs
-}
-
-// timeOf returns the positions between which a run had its id. A step may outlast its run, so that time ends only with
-// the start of the next run. If that start is deleted, it ends with the run's last event.
-func timeOf(v *core.View, r engine.Run) (from, to event.Position, _ error) {
-	last := r.History[len(r.History)-1]
-	head, err := v.Stream(event.RunStreamPrefix + r.ID)
-	if event.CodeOf(err) == event.CodeNotFound || err == nil && head.Revision == last.To {
-		return last.Since, math.MaxInt64, nil
-	}
-	if err != nil {
-		return 0, 0, err
-	}
-	to, err = v.Journal().Find(head.Name, last.To+1, head.Position)
-	return last.Since, to, err
 }
 
 func (f *Found) findSchedules(v *core.View) error {

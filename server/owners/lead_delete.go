@@ -93,14 +93,7 @@ func (d deleter) endRuns(ctx context.Context, how string, asked map[uint64]bool)
 func (d deleter) deleteBlobs(ctx context.Context) error {
 	store := blobs.Store{Node: d.node}
 	for _, b := range d.found.runBlobs {
-		name, key, _ := strings.CutLast(b.ID, "/")
-		var err error
-		if b.IsUpload {
-			err = store.Abort(ctx, blob.Upload{Name: name, Key: key})
-		} else {
-			err = store.Delete(ctx, b.ID)
-		}
-		if err != nil {
+		if err := deleteOfRun(ctx, store, b); err != nil {
 			return err
 		}
 	}
@@ -108,6 +101,20 @@ func (d deleter) deleteBlobs(ctx context.Context) error {
 	// Blobs that are stored meanwhile are left to the next round.
 	for range (d.found.ownBlobs + blobsAtOnce - 1) / blobsAtOnce {
 		if err := d.node.Propose(ctx, ops.PurgeOwnerEvents, purgeOp{blobs: prefix}.encode()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteOfRun leaves a blob to the other owners that have put the same name and bytes.
+func deleteOfRun(ctx context.Context, store blobs.Store, b blobs.Item) error {
+	if b.IsUpload {
+		name, key, _ := strings.CutLast(b.ID, "/")
+		return store.Abort(ctx, blob.Upload{Name: name, Key: key})
+	}
+	for _, c := range b.Claims {
+		if err := store.Release(ctx, b.ID, c.Origin); err != nil {
 			return err
 		}
 	}

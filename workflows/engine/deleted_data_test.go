@@ -242,6 +242,26 @@ func TestANewLeaderPurgesLateOutputAndSparesOtherOutput(t *testing.T) {
 	equal(t, "commits of the next round", p.sweep(), 0)
 }
 
+func TestOutputBetweenAnotherJobsSearchAndItsPurgeIsPurged(t *testing.T) {
+	t.Parallel()
+	p, _ := setupNewCluster(t)
+	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	p.endAndDelete("o-1")
+	searched, _ := p.nextPurge(new(retention.Sweep)) // stands for the search of an owner's erasure
+	p.output("o-1", 1, "late")
+	isUnderWay := true
+	sweep := retention.Sweep{OthersPurge: func(*core.View) (bool, error) { return isUnderWay, nil }}
+	p.nextPurge(&sweep) // the turn of the families
+	p.nextPurge(&sweep) // the turn of late output, which would pass while the history is there
+	p.Enqueue(ops.PurgeRunData, searched, func(*event.Error) {})
+	equal(t, "output after the other job", p.left("output/o-1"), "1")
+	isUnderWay = false
+	p.nextPurge(&sweep)
+	body, _ := p.nextPurge(&sweep)
+	p.Enqueue(ops.PurgeRunData, body, func(*event.Error) {})
+	equal(t, "output", p.left("output/o-1"), "")
+}
+
 func TestRetentionKeepsTheHistoryOfADeletedRunUntilTheSweep(t *testing.T) {
 	t.Parallel()
 	o := setupHolds(t, core.FeatureLevel)

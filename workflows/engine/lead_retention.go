@@ -47,7 +47,7 @@ func (e *Engine) LeadRetention(ctx context.Context, node Node) error {
 		return nil
 	}
 	defer node.ClearAlarms(heldAlarm, nil)
-	var sweep retention.Sweep
+	sweep := retention.Sweep{OthersPurge: e.OthersPurge}
 	var checked time.Time
 	for pause := time.Second; timing.Sleep(ctx, pause) == nil; {
 		began := time.Now()
