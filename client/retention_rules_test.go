@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"errors"
 	"context"
 	"slices"
 	"testing"
@@ -36,10 +37,6 @@ func TestRulesOfRetentionSpareWhatRunsNeed(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
-	// Otherwise the run's deletion may purge its history before the rule does, and only a rule drops the stream's row.
-	if _, err := c.SetRetention(ctx, client.RetentionChange{KeepRunHistory: new(true)}); err != nil {
-		t.Fatal(err)
-	}
 	keys := c.Bucket("default")
 	put := func(value string) event.Position {
 		t.Helper()
@@ -100,6 +97,28 @@ func TestRulesOfRetentionSpareWhatRunsNeed(t *testing.T) {
 	}
 	order("2")
 	eventually(t, "the run and the changes are gone", left("order/1", "order/1"))
+	eventually(t, "nothing is left of the run", func() bool {
+		_, err := c.Stream(ctx, "run/h", client.ReadOptions{})
+		return event.CodeOf(err) == event.CodeNotFound
+	})
+}
+
+func TestTheRowOfARunsStreamGoesWhenItsRuleCatchesUpWithAnotherRule(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	ctx, c := emptyNode(t)
+	for prefix, age := range map[string]time.Duration{"kv/": time.Second, "run/": 10 * time.Second} {
+		if _, err := c.SetRetentionRule(ctx, client.RetentionRule{StreamPrefix: prefix, Age: age}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	run, err := helloOf(1).Start(ctx, c, "all", workflows.StartOptions{ID: "h"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(c.TerminateRun(ctx, run.RunID(), "enough"), c.DeleteRun(ctx, run.RunID())); err != nil {
+		t.Fatal(err)
+	}
 	eventually(t, "nothing is left of the run", func() bool {
 		_, err := c.Stream(ctx, "run/h", client.ReadOptions{})
 		return event.CodeOf(err) == event.CodeNotFound

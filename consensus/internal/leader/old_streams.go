@@ -15,7 +15,7 @@ const oldStreamsStep = 1000
 type oldStreams struct {
 	searching bool
 	first     event.Position // the journal's first position when the search began
-	ruled     event.Position // the position that retention rules had reached when the search began
+	ruled     event.Position // the sum of the positions that the retention rules had reached then
 	after     string
 }
 
@@ -29,7 +29,16 @@ func (l *Leader) DropStreams() {
 	defer view.Close()
 	o := &l.old
 	if !o.searching {
-		first, ruled := view.Mark.First, view.Journal().Ruled()
+		rules, err := view.Rules()
+		if err != nil {
+			l.Fail(err)
+			return
+		}
+		// The highest position would not do, because a rule that a run has held may only catch up with another rule.
+		first, ruled := view.Mark.First, event.Position(0)
+		for _, r := range rules {
+			ruled += r.Through
+		}
 		if first == o.first && ruled == o.ruled {
 			return
 		}
