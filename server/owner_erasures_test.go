@@ -270,6 +270,26 @@ func TestABlobThatChildrenOfTwoOwnersHavePutGoesWithTheLastOwner(t *testing.T) {
 	}
 }
 
+func TestAnErasureTakesTheBlobOfARunThatItsFilterSelects(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	ids := map[string]string{}
+	for _, name := range []string{"old", "other"} {
+		g.fine(g.admin.Define(g.ctx, workflows.Definition{Name: name, Version: 1}))
+		_, _, err := g.admin.StartRun(g.ctx, workflows.Start{Type: name, ID: name + "-7"})
+		g.fine(err)
+		ids[name] = must[client.Blob](t)(g.admin.PutBlob(g.ctx, name+"-7", strings.NewReader(name), client.BlobOptions{})).ID
+	}
+	owner := g.admin.Owner("customer/a")
+	owner.Runs = "type = 'old'"
+	must[client.OwnerErasure](t)(owner.Erase(g.ctx, client.TerminateOpenRuns))
+	g.wantBlob(g.admin, ids["other"], []byte("other"))
+	if u := must[client.BlobUsage](t)(g.admin.BlobUsage(g.ctx)); u.Blobs != 1 {
+		t.Errorf("%d blobs are left, want only that of the other run", u.Blobs)
+	}
+}
+
 func TestAReceiptNamesTheResponseToARequestThatARuleHasDeleted(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

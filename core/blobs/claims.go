@@ -23,10 +23,14 @@ func (e *entry) claimKey(origin uint64) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte(kindClaim), e.number), origin)
 }
 
-func (e *entry) claim(tx *core.Tx, c Claim) {
-	if c.Origin != 0 {
-		tx.Put(e.claimKey(c.Origin), wire.AppendText([]byte{rowVersion}, strings.Join(c.Ancestors, "\n"))) // no id has a control character
+// claim adds a claim. It keeps an earlier one of the same run, which may name ancestors that are deleted by now.
+func (e *entry) claim(tx *core.Tx, c Claim) error {
+	key := e.claimKey(c.Origin)
+	row, err := tx.Get(key)
+	if c.Origin != 0 && row == nil && err == nil {
+		tx.Put(key, wire.AppendText([]byte{rowVersion}, strings.Join(c.Ancestors, "\n"))) // no id has a control character
 	}
+	return err
 }
 
 // readClaims returns at most limit claims of an entry.

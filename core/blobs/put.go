@@ -45,7 +45,9 @@ func (m *Machine) begin(tx *core.Tx, o *op) error {
 		return err
 	}
 	e.number, e.floor, e.stamp = tx.Incarnation(), tx.Position()+1, tx.Now()
-	e.claim(tx, claim)
+	if err := e.claim(tx, claim); err != nil {
+		return err
+	}
 	m.saveUntil(tx, e, e.stamp+int64(maxIdle))
 	return changeAges(tx, func() { tx.Put(e.ageKey(), []byte(o.Name)) })
 }
@@ -110,7 +112,7 @@ func (m *Machine) renew(tx *core.Tx, key string, wanted lifetime, claim Claim) (
 	}
 	first, err := firstClaim(tx, e)
 	if first.Origin != 0 { // a blob that was first put without a run must not go with a run
-		e.claim(tx, claim)
+		err = e.claim(tx, claim)
 	}
 	if err != nil || e.lifetime == (lifetime{}) {
 		return true, err

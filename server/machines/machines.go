@@ -51,7 +51,6 @@ func New(limits event.Limits, logger *slog.Logger) *Set {
 	s.Workflows.Tell(s.Schedules)
 	s.Workflows.Delay(s.Schedules)
 	s.Owners = owners.New(s.Blobs)
-	s.Workflows.OthersPurge = owners.DeletesData
 	return s
 }
 

@@ -86,12 +86,6 @@ func openErasures(v *core.View) (list []*Erasure, _ error) {
 	return list, it.Err()
 }
 
-// DeletesData reports whether an erasure may be between its search for a history and the purge of that history.
-func DeletesData(v *core.View) (bool, error) {
-	open, err := openErasures(v)
-	return slices.ContainsFunc(open, func(e *Erasure) bool { return e.Phase == PhaseData }), err
-}
-
 func parseErasure(row []byte) (*Erasure, error) {
 	e := new(Erasure)
 	if len(row) < rowHeaderBytes || json.Unmarshal(row[rowHeaderBytes:], e) != nil {

@@ -44,15 +44,15 @@ func (c Counts) atLeast(o Counts) Counts {
 type Found struct {
 	Counts Counts
 
-	scope     *Scope
-	runs      []engine.Run     // oldest first, so parents come before their children
-	deleted   []engine.Run     // the deleted runs outside the prefix that have left a history, oldest first
-	starts    []event.Position // of all descendants outside the prefix, oldest first
-	schedules []string
-	delayed   []eventID
-	keys      map[string]bool // by BUCKET/KEY; true if the state has the key or its history
-	ownBlobs  int             // the number of blobs and unfinished uploads under the prefix
-	runBlobs  []blobs.Item    // those of the runs outside the prefix, each with only the owner's claims
+	scope       *Scope
+	runs        []engine.Run // oldest first, so parents come before their children
+	deleted     []engine.Run // the deleted runs outside the prefix that have left a history, oldest first
+	descendants []engine.Run // all that are found by their starts, deleted or not, oldest first
+	schedules   []string
+	delayed     []eventID
+	keys        map[string]bool // by BUCKET/KEY; true if the state has the key or its history
+	ownBlobs    int             // the number of blobs and unfinished uploads under the prefix
+	runBlobs    []blobs.Item    // those of the runs outside the prefix, each with only the owner's claims
 
 	streams   []core.StreamHead // also those without events
 	histories map[string]bool   // by the ids of runs; false if the history is hidden already, but may lead to requests
@@ -133,7 +133,7 @@ func (f *Found) findRuns(v *core.View) (err error) {
 	// A run whose parent is deleted is found only by its history.
 	origins := slices.Clone(f.scope.Origins)
 	for _, r := range descendants {
-		origins, f.starts = append(origins, r.Number), append(f.starts, r.History[0].Since)
+		origins = append(origins, r.Number)
 	}
 	if len(descendants) > 0 {
 		f.runs, err = engine.Family(v, f.scope.owns, sortedSet(origins))
@@ -147,7 +147,8 @@ func (f *Found) findRuns(v *core.View) (err error) {
 			f.Counts.OpenRuns++
 		}
 	}
-	f.deleted = slices.DeleteFunc(descendants, func(r engine.Run) bool { return exists[r.Number] })
+	f.descendants = descendants
+	f.deleted = slices.DeleteFunc(slices.Clone(descendants), func(r engine.Run) bool { return exists[r.Number] })
 	for _, r := range f.deleted {
 		f.histories[r.ID] = true
 	}

@@ -152,6 +152,9 @@ func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs f
 	}
 	// One round is needed even if nothing is found: responses may outlast the events that lead to them.
 	if found.isEmpty() && p.rounds > 0 {
+		if err := (deleter{l.Node, found}).purgeLateOutput(ctx, e.Started); err != nil {
+			return err
+		}
 		e.Phase, e.Position, e.Blocked = PhaseDisks, last, ""
 		return e.save(ctx, l.Node)
 	}

@@ -140,22 +140,29 @@ func (d deleter) deleteRuns(ctx context.Context) error {
 			return err
 		}
 	}
-	// Only their starts lead to a deleted run and to its children, so the starts go last, and the newest first.
-	starts := slices.Clone(d.found.starts)
+	// Only their starts lead to a deleted run and to its children, and only the other runs lead to these starts.
+	var starts []event.Position
+	isDescendant := map[uint64]bool{}
+	for _, r := range d.found.descendants {
+		starts, isDescendant[r.Number] = append(starts, r.History[0].Since), true
+	}
 	positions = slices.DeleteFunc(positions, func(p event.Position) bool {
 		_, isStart := slices.BinarySearch(starts, p)
 		return isStart
 	})
-	if err := d.purge(ctx, positions, nil); err != nil {
-		return err
-	}
-	for _, r := range slices.Backward(d.found.runs) {
-		if err := proposeEach(ctx, d.node, ops.DeleteRun, []engine.Run{r}, runTarget); err != nil {
+	slices.Reverse(starts)
+	for _, stage := range []struct {
+		purges      []event.Position
+		descendants bool
+	}{{positions, true}, {starts, false}} {
+		if err := d.purge(ctx, stage.purges, nil); err != nil {
+			return err
+		}
+		if err := d.deleteNewestFirst(ctx, func(r engine.Run) bool { return isDescendant[r.Number] == stage.descendants }); err != nil {
 			return err
 		}
 	}
-	slices.Reverse(starts)
-	positions = starts
+	positions = nil
 	for id := range d.found.histories {
 		if !d.found.scope.owns(id) {
 			continue
@@ -165,6 +172,33 @@ func (d deleter) deleteRuns(ctx context.Context) error {
 		}
 	}
 	return d.purge(ctx, positions, nil)
+}
+
+func (d deleter) deleteNewestFirst(ctx context.Context, chosen func(engine.Run) bool) error {
+	for _, r := range slices.Backward(d.found.runs) {
+		if !chosen(r) {
+			continue
+		}
+		if err := proposeEach(ctx, d.node, ops.DeleteRun, []engine.Run{r}, runTarget); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// purgeLateOutput purges the output that steps have written since the erasure began, for runs whose history is gone.
+func (d deleter) purgeLateOutput(ctx context.Context, began int64) error {
+	v := d.node.View()
+	from, err := v.Journal().Since(began)
+	var late []event.Position
+	if err == nil {
+		late, err = engine.LateOutput(v, from)
+	}
+	v.Close()
+	if err != nil {
+		return err
+	}
+	return d.purge(ctx, late, nil)
 }
 
 // deleteKeys keeps the events that report the deletions, because watchers would otherwise keep the values.

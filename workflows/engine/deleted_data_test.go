@@ -242,24 +242,22 @@ func TestANewLeaderPurgesLateOutputAndSparesOtherOutput(t *testing.T) {
 	equal(t, "commits of the next round", p.sweep(), 0)
 }
 
-func TestOutputBetweenAnotherJobsSearchAndItsPurgeIsPurged(t *testing.T) {
+func TestLateOutputFindsWhatWasWrittenBetweenASearchAndItsPurge(t *testing.T) {
 	t.Parallel()
 	p, _ := setupNewCluster(t)
+	p.begin(&edriv1.StartRun{Id: "open", Type: "order"})
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	p.endAndDelete("o-1")
 	searched, _ := p.nextPurge(new(retention.Sweep)) // stands for the search of an owner's erasure
+	p.output("open", 1, "in time")
 	p.output("o-1", 1, "late")
-	isUnderWay := true
-	sweep := retention.Sweep{OthersPurge: func(*core.View) (bool, error) { return isUnderWay, nil }}
-	p.nextPurge(&sweep) // the turn of the families
-	p.nextPurge(&sweep) // the turn of late output, which would pass while the history is there
+	want := p.Core.Meta().Mark.Last
 	p.Enqueue(ops.PurgeRunData, searched, func(*event.Error) {})
-	equal(t, "output after the other job", p.left("output/o-1"), "1")
-	isUnderWay = false
-	p.nextPurge(&sweep)
-	body, _ := p.nextPurge(&sweep)
-	p.Enqueue(ops.PurgeRunData, body, func(*event.Error) {})
-	equal(t, "output", p.left("output/o-1"), "")
+	v := p.Core.View()
+	defer v.Close()
+	if got, err := retention.LateOutput(v, 1); err != nil || len(got) != 1 || got[0] != want {
+		t.Errorf("got %v and %v, want position %d", got, err, want)
+	}
 }
 
 func TestRetentionKeepsTheHistoryOfADeletedRunUntilTheSweep(t *testing.T) {

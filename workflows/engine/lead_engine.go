@@ -37,9 +37,6 @@ type Engine struct {
 	// TimeStep, if set, receives the durations of steps while this node is the leader. Set it before the node
 	// leads.
 	TimeStep StepTimer
-	// OthersPurge, if set, reports whether another job of the leader may be about to purge histories. Set it before the
-	// node leads.
-	OthersPurge func(*core.View) (bool, error)
 	// TestRules, unless 0, are the replay rules that the leader gives each run before its first worker gets it. Test
 	// clusters set it, to test how the runs of earlier releases continue. A real node leaves it 0.
 	TestRules atomic.Uint32

@@ -29,6 +29,12 @@ func DeletedRunData(v *core.View, id string) ([]event.Position, error) {
 	return retention.DeletedRunData(v, id)
 }
 
+// LateOutput returns the output from a position on whose history is purged. Call it after a purge of DeletedRunData or
+// EndedRunData, because a step may have written more since that search.
+func LateOutput(v *core.View, from event.Position) ([]event.Position, error) {
+	return retention.LateOutput(v, from)
+}
+
 // EndedRunData is like DeletedRunData, for some ended runs with one id. It includes the deleted runs that they continue,
 // retry or reset, and no other run with the id.
 func EndedRunData(v *core.View, runs []Run) ([]event.Position, error) {
@@ -47,7 +53,7 @@ func (e *Engine) LeadRetention(ctx context.Context, node Node) error {
 		return nil
 	}
 	defer node.ClearAlarms(heldAlarm, nil)
-	sweep := retention.Sweep{OthersPurge: e.OthersPurge}
+	var sweep retention.Sweep
 	var checked time.Time
 	for pause := time.Second; timing.Sleep(ctx, pause) == nil; {
 		began := time.Now()

@@ -37,7 +37,7 @@ func OriginOfName(tx *core.Tx, name string) (origin uint64, ancestors []string, 
 	}
 	for range maxAncestors {
 		row, err := tx.Get(rows.NumberKey(rows.KindDetails, number))
-		if row == nil || err != nil {
+		if number == 0 || row == nil && origin != 0 || err != nil { // a run without a parent may have no details
 			return origin, ancestors, err
 		}
 		d, err := rows.ParseDetails(row)

@@ -55,6 +55,19 @@ func (l *lateOutput) next(v *core.View, now int64) (body []byte, more bool, _ er
 	return o.encode(), more, nil
 }
 
+// LateOutput returns the output from a position on whose history is purged. Another job that purges histories calls it
+// afterwards, because the sweep may have passed output between that job's search and its purge.
+func LateOutput(v *core.View, from event.Position) (positions []event.Position, _ error) {
+	for l := (lateOutput{checked: max(from, 1) - 1}); l.checked < v.Mark.Last; {
+		late, through, err := l.search(v)
+		if err != nil {
+			return nil, err
+		}
+		positions, l.checked = append(positions, late.positions...), through
+	}
+	return positions, nil
+}
+
 // search reads the next output events, and returns the late ones and the position that it has reached.
 func (l *lateOutput) search(v *core.View) (late batched, through event.Position, _ error) {
 	late.types = core.LastOfTypes{}

@@ -9,9 +9,6 @@ import (
 // Sweep plans the purges of deleted runs' data on the leader. It goes round through the due families, so that those
 // for which it must wait do not delay the others. The zero value is ready.
 type Sweep struct {
-	// OthersPurge, if set, reports whether another job may be about to purge histories. Late output waits meanwhile.
-	OthersPurge func(*core.View) (bool, error)
-
 	from    event.Position // the first position of the family with which the next batch begins
 	late    lateOutput
 	isSwept bool // the round has passed the last family, and late output is next
@@ -30,11 +27,6 @@ type batched struct {
 func (s *Sweep) Next(v *core.View, now int64) (body []byte, more bool, err error) {
 	if s.isSwept {
 		s.isSwept = false // the families have their turn between the batches of a long search
-		if s.OthersPurge != nil {
-			if wait, err := s.OthersPurge(v); wait || err != nil {
-				return nil, false, err
-			}
-		}
 		return s.late.next(v, now)
 	}
 	body, more, err = s.nextFamilies(v, now)
