@@ -114,6 +114,20 @@ func (r *Reader) Next() bool {
 	return r.fill() && r.decode()
 }
 
+// NextEncoded is like Next, but returns the event as the protobuf message edri.v1.RecordedEvent. It is faster for a caller
+// that needs only a few fields. Do not change the bytes, and do not call Event.
+func (r *Reader) NextEncoded() (encoded []byte, ok bool) {
+	if !r.fill() {
+		return nil, false
+	}
+	encoded = r.batch[r.at]
+	if r.client.cluster.Epochs.Moved() { // the client must then learn each revision
+		return encoded, r.decode()
+	}
+	r.at++
+	return encoded, true
+}
+
 // fill receives batches until an unread event is available. It returns false when the read has ended.
 func (r *Reader) fill() bool {
 	for !r.done.Load() && r.at == len(r.batch) {

@@ -16,15 +16,15 @@ var Names = []string{
 // Data returns the columns data and bytes. At most one of them is not nil. The column data has only
 // valid JSON in UTF-8, so no event makes a function of JSON fail.
 func Data(e *event.Recorded) (text, other []byte) {
-	return DataBy(func(data []byte) bool { return utf8.Valid(data) && json.Valid(data) }, e)
+	return Split(func(data []byte) bool { return utf8.Valid(data) && json.Valid(data) }, e.DataContentType, e.Data)
 }
 
-// DataBy is Data for a caller that has its own test for valid JSON in UTF-8.
-func DataBy(isValid func([]byte) bool, e *event.Recorded) (text, other []byte) {
-	if event.IsJSONType(e.DataContentType) && isValid(e.Data) {
-		return e.Data, nil
+// Split is Data for a caller that has not decoded the event, and has its own test for valid JSON in UTF-8.
+func Split[T string | []byte](isValid func([]byte) bool, contentType T, data []byte) (text, other []byte) {
+	if event.IsJSONType(contentType) && isValid(data) {
+		return data, nil
 	}
-	return nil, e.Data
+	return nil, data
 }
 
 // Correlation returns the column correlation, or "".

@@ -49,6 +49,7 @@ type DB struct {
 	arrow  *sqlite3.Stmt // SQLite's own -> operator
 	rows   atomic.Int64
 
+	scans     scans
 	documents documents
 
 	zone     zone
@@ -88,7 +89,7 @@ func Open(ctx context.Context, c *client.Client, cfg Config) (*DB, error) {
 		db.registerSum(),
 		db.registerCalendar(ctx),
 		db.registerHints(),
-		eventsTable(&db.documents).register(db),
+		eventsTable(&db.scans, &db.documents).register(db),
 		keysTable().register(db),
 		runsTable().register(db),
 		stepsTable().register(db),

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,34 +22,42 @@ import (
 // name, so a plain word would change the meaning of existing statements.
 const timeOrStamp = "_time"
 
-func eventsTable(seen *documents) *table[event.Recorded] {
-	type row = event.Recorded
+func eventsTable(scans *scans, seen *documents) *table[encodedEvent] {
+	type row = scannedEvent
+	of := func(value func(*row) any) func(*encodedEvent) any {
+		return func(encoded *encodedEvent) any { return value(scans.of(*encoded)) }
+	}
 	dataOf := func(e *row) any {
-		text, _ := eventrow.DataBy(seen.isValid, e)
+		text, _ := eventrow.Split(seen.isValid, e.header.DataContentType, e.header.Data)
 		return rawText(text)
 	}
-	return &table[row]{
+	bytesOf := func(e *row) any {
+		_, other := eventrow.Split(seen.isValid, e.header.DataContentType, e.header.Data)
+		return other
+	}
+	return &table[encodedEvent]{
 		name: "events", ordered: true, size: 1e7, read: readEvents, keeps: keepsEvents,
-		rowID: func(e *row) int64 { return int64(e.Position) },
-		bytes: func(e *row) int { return len(e.Data) },
-		columns: []column[row]{
-			{"position", integerType, func(e *row) any { return int64(e.Position) }},
-			{"stream", textType, func(e *row) any { return e.Stream }},
-			{"revision", integerType, func(e *row) any { return int64(e.Revision) }},
-			{"type", textType, func(e *row) any { return e.Type }},
-			{"id", textType, func(e *row) any { return e.ID }},
-			{"source", textType, func(e *row) any { return e.Source }},
-			{"subject", textType, func(e *row) any { return e.Subject }},
-			{"correlation", textType, func(e *row) any { return eventrow.Correlation(e) }},
-			{"actor", textType, func(e *row) any { return e.Actor }},
-			{"cause", integerType, func(e *row) any { return unlessZero(uint64(e.Cause)) }},
-			{"time", timeType, func(e *row) any { return e.Time }},
-			{"stamp", timeType, func(e *row) any { return e.Stamp }},
-			{"extensions", jsonType, func(e *row) any { return rawText(eventrow.Extensions(e)) }},
-			{"data", jsonType, dataOf},
-			{"bytes", "blob", bytesOf},
+		rowID: func(e *encodedEvent) int64 { return int64(scans.of(*e).Position) },
+		bytes: func(e *encodedEvent) int { return len(*e) },
+		clone: slices.Clone[encodedEvent],
+		columns: []column[encodedEvent]{
+			{"position", integerType, of(func(e *row) any { return int64(e.Position) })},
+			{"stream", textType, of(func(e *row) any { return string(e.Stream) })},
+			{"revision", integerType, of(func(e *row) any { return int64(e.Revision) })},
+			{"type", textType, of(func(e *row) any { return string(e.header.Type) })},
+			{"id", textType, of(func(e *row) any { return string(e.header.ID) })},
+			{"source", textType, of(func(e *row) any { return string(e.header.Source) })},
+			{"subject", textType, of(func(e *row) any { return string(e.header.Subject) })},
+			{"correlation", textType, of((*row).correlation)},
+			{"actor", textType, of(func(e *row) any { return string(e.Actor) })},
+			{"cause", integerType, of(func(e *row) any { return unlessZero(e.Cause) })},
+			{"time", timeType, of(func(e *row) any { return e.header.Time() })},
+			{"stamp", timeType, of(func(e *row) any { return e.stamp() })},
+			{"extensions", jsonType, of(func(e *row) any { return rawText(eventrow.Extensions(e.whole())) })},
+			{"data", jsonType, of(dataOf)},
+			{"bytes", "blob", of(bytesOf)},
 			{filterColumn, hidden, nil},
-			{timeOrStamp, hidden + timeType, timeOrStampOf},
+			{timeOrStamp, hidden + timeType, of((*row).timeOrStamp)},
 		},
 		shares: map[string]float64{
 			"position =": 1e-7, "position range": 0.5, "stamp =": 1e-5, "stamp range": 0.5,
@@ -69,18 +78,6 @@ func keepsEvents(s *statement, column, name string) bool {
 	return !isRecorded && event.CheckUnreserved(name, "") == nil && rights.Readable(s.db.identity, client.Query{Stream: name}) != ""
 }
 
-func timeOrStampOf(e *event.Recorded) any {
-	if e.Time.IsZero() {
-		return e.Stamp
-	}
-	return e.Time
-}
-
-func bytesOf(e *event.Recorded) any {
-	_, other := eventrow.Data(e)
-	return other
-}
-
 // eventRead is a selection of events in the node's terms.
 type eventRead struct {
 	client.Query
@@ -90,14 +87,14 @@ type eventRead struct {
 	whole     bool // no gap is allowed
 }
 
-func readEvents(s *statement, chosen selection) iter.Seq2[event.Recorded, error] {
-	return func(yield func(event.Recorded, error) bool) {
+func readEvents(s *statement, chosen selection) iter.Seq2[encodedEvent, error] {
+	return func(yield func(encodedEvent, error) bool) {
 		r, err := s.newEventRead(chosen)
 		if err == nil {
-			err = s.readWhole(r, func(e event.Recorded) bool { return yield(e, nil) })
+			err = s.readWhole(r, func(e *scannedEvent) bool { return yield(e.encoded, nil) })
 		}
 		if err != nil && !errors.Is(err, errStopped) {
-			yield(event.Recorded{}, err)
+			yield(nil, err)
 		}
 	}
 }

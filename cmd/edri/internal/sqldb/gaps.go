@@ -30,8 +30,8 @@ type part struct {
 	gap func(reason string) error
 }
 
-// readWhole gives the events of a read to emit, until emit returns false.
-func (s *statement) readWhole(r eventRead, emit func(event.Recorded) bool) error {
+// readWhole gives the events of a read to emit, until emit returns false. An event is valid until the next scan.
+func (s *statement) readWhole(r eventRead, emit func(*scannedEvent) bool) error {
 	if len(s.queries) < maxSearches {
 		s.queries = append(s.queries, r.Query)
 	}
@@ -83,11 +83,11 @@ func (s *statement) refuseGap(reason string) error {
 	return event.Errorf(event.CodeCompacted, "%s; to go on with the events that are left, add --allow-gaps", reason)
 }
 
-func (s *statement) readPart(p part, emit func(event.Recorded) bool) error {
+func (s *statement) readPart(p part, emit func(*scannedEvent) bool) error {
 	for rest := p; rest.To > 0; rest.From = 0 { // after a gap, all events that are left lie behind it
-		reason, err := s.readUntilGap(rest, func(e event.Recorded) bool {
+		reason, err := s.readUntilGap(rest, func(e *scannedEvent) bool {
 			if p.Reverse {
-				rest.To = e.Position - 1
+				rest.To = event.Position(e.Position) - 1
 			}
 			return emit(e)
 		})
@@ -107,11 +107,11 @@ func (s *statement) readPart(p part, emit func(event.Recorded) bool) error {
 	// A node tells a read with a last position of earlier deletions only if it goes forward.
 	p.Reverse = false
 	p.Limit = 1
-	return s.readPart(p, func(event.Recorded) bool { return true })
+	return s.readPart(p, func(*scannedEvent) bool { return true })
 }
 
 // readUntilGap returns a reason if the node ends the read because its next position is deleted.
-func (s *statement) readUntilGap(p part, emit func(event.Recorded) bool) (reason string, failure error) {
+func (s *statement) readUntilGap(p part, emit func(*scannedEvent) bool) (reason string, failure error) {
 	requiring := rights.Require(s.ctx, s.db.identity, p.Query)
 	if warning := readrights.Warning(requiring); warning != "" {
 		s.warn(warnings.DeletedEvents, "the result may be incomplete: %s", warning)
@@ -122,15 +122,22 @@ func (s *statement) readUntilGap(p part, emit func(event.Recorded) bool) (reason
 	defer func() { ended(failure == nil) }()
 	var warning string
 	r.OnWarning(func(text string) { warning = text })
-	for more := true; more; warning = "" {
-		more = r.Next()
+	for ; ; warning = "" {
+		encoded, more := r.NextEncoded()
 		hasItsOnlyEvent := more && p.From == p.To
 		if warning != "" && !hasItsOnlyEvent {
 			if err := p.gap(warning); err != nil {
 				return "", err
 			}
 		}
-		if more && !emit(r.Event()) {
+		if !more {
+			break
+		}
+		e, err := s.db.scans.scan(encoded)
+		if err != nil {
+			return "", err
+		}
+		if !emit(e) {
 			return "", errStopped
 		}
 	}

@@ -273,6 +273,9 @@ func (c *cursor[R]) keep(r *repeatedRead[R], chosen selection, hints []hint) {
 			return
 		}
 		if key != "" {
+			if c.table.clone != nil {
+				row = c.table.clone(row)
+			}
 			kept[key] = append(kept[key], row)
 			bytes += keptRowBytes + len(key) + c.table.bytes(&row)
 		}

@@ -78,14 +78,15 @@ func readSteps(s *statement, chosen selection) iter.Seq2[attempt, error] {
 		}
 	}
 	return func(yield func(attempt, error) bool) {
-		for e, err := range readEvents(s, events) {
-			a := attempt{Recorded: e}
+		for encoded, err := range readEvents(s, events) {
+			var a attempt
 			if err == nil {
-				kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
+				a.Recorded = *s.db.scans.of(encoded).whole()
+				kind := strings.TrimPrefix(a.Type, workflows.HistoryPrefix)
 				if kind != workflows.KindStepCompleted && kind != workflows.KindStepFailed {
 					continue
 				}
-				err = json.Unmarshal(e.Data, &a.step)
+				err = json.Unmarshal(a.Data, &a.step)
 			}
 			if !yield(a, err) {
 				return

@@ -55,6 +55,8 @@ type table[R any] struct {
 	size       float64 // a guess at the number of rows
 	// bytes returns the size of a row's large values.
 	bytes func(*R) int
+	// clone copies a row that shares its memory with other rows. Nil: no row does.
+	clone func(R) R
 	// shares has the conditions that read wants, such as "type =", with a guess at the share of the rows that remain.
 	// "stamp range" stands for <, <=, > and >=.
 	shares map[string]float64
