@@ -29,8 +29,13 @@ type cursor[R any] struct {
 	next      func() (R, error, bool) // nil if the rows are in kept
 	stop      func()
 	kept      []R
-	sources   []*source // by column
-	readName  []byte    // memory for repeatedReadOf
+	keeping   *keeping[R] // nil unless an attempt has paused
+	sources   []*source   // by column
+
+	// Each call of Filter uses this memory again.
+	readName   []byte
+	conditions []condition
+	hints      []hint
 
 	more   bool
 	row    R
@@ -41,13 +46,17 @@ type cursor[R any] struct {
 func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) error {
 	c.stop()
 	c.more = false
-	chosen := selection{reverse: reverse == 1}
-	var hints []hint
-	steps := strings.Split(plan, ",")
-	for i, arg := range args {
-		step, keyed := strings.CutSuffix(steps[i], keyedRead)
+	chosen := selection{reverse: reverse == 1, conditions: c.conditions[:0]}
+	hints := c.hints[:0]
+	for _, arg := range args {
+		var step string
+		step, plan, _ = strings.Cut(plan, ",")
+		step, keyed := strings.CutSuffix(step, keyedRead)
 		name, operator, _ := strings.Cut(step, " ")
-		value := goValue(arg)
+		var value any
+		if operator != "match" {
+			value = goValue(arg)
+		}
 		switch {
 		case name == filterColumn && arg.Type() != sqlite3.TEXT:
 			return fmt.Errorf("the filter of %s must be a text in single quotes", c.table.name)
@@ -83,6 +92,7 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 		}
 	}
 	c.filter = chosen.filter
+	c.conditions, c.hints = chosen.conditions, hints
 	hints = slices.DeleteFunc(hints, hint.lacksColumns)
 	var rows iter.Seq2[R, error]
 	if len(hints) > 0 {
@@ -144,6 +154,7 @@ func (c *cursor[R]) RowID() (int64, error) { return c.table.rowID(&c.row), nil }
 // Close ends the read.
 func (c *cursor[R]) Close() error {
 	c.stop()
+	c.stopKeeping()
 	return nil
 }
 

@@ -16,7 +16,7 @@ import (
 // A cursor with hints (joins.go) keeps the rows of a read that it would otherwise repeat, and finds them by their keys.
 //
 // It cannot know the size of that read, or how many repeats will follow. So it first reads as usual. Before each further
-// read, it may try to keep all rows, but it gives up at a multiple of the rows that its reads have cost so far. A short
+// read, it may try to keep all rows, but it pauses at a multiple of the rows that its reads have cost so far. A short
 // join on a long history is never much slower for that.
 //
 // An = on an indexed name, such as subject, is its own hint. The node's index answers the first reads, and kept rows the
@@ -33,7 +33,7 @@ const (
 	keepFactor = 4
 	// maxKeptBytes bounds the kept rows of a statement. Beyond it, the join reads again and again.
 	maxKeptBytes = 1 << 30
-	// keptRowBytes is a guess at the memory of a row, without its data and its key.
+	// keptRowBytes is a guess at the memory of a row and its key, without its large values.
 	keptRowBytes = 700
 	// maxRepeatedReads bounds statement.repeated, since a join may select another stream for each row.
 	maxRepeatedReads = 1000
@@ -42,12 +42,15 @@ const (
 // keyCollations are the collations whose equal texts have equal keys.
 var keyCollations = []string{"", "nocase", "rtrim", timeCollation, timeOrTextCollation}
 
-var errMatch = errors.New("there is no operator match; write like or glob")
+var (
+	errMatch       = errors.New("there is no operator match; write like or glob")
+	errTooManyRows = errors.New("too many rows to keep")
+)
 
 // registerHints adds the two functions of a hint.
 func (db *DB) registerHints() error {
 	key := func(ctx sqlite3.Context, args ...sqlite3.Value) {
-		ctx.ResultText(keyFunction + " " + args[0].Text() + " " + args[1].Text() + " " + db.zone.keyOf(goValue(args[2])))
+		ctx.ResultText(keyFunction + " " + strconv.Itoa(args[0].Int()) + " " + strconv.Itoa(args[1].Int()) + " " + db.zone.keyOf(goValue(args[2])))
 	}
 	match := func(ctx sqlite3.Context, args ...sqlite3.Value) {
 		if !strings.HasPrefix(args[0].Text(), keyFunction+" ") {
@@ -79,7 +82,10 @@ func (z zone) keyOf(value any) string {
 			f, err = strconv.ParseFloat(text, 64) // an overflow gives infinity, as it does in SQLite
 		}
 		if errors.Is(err, strconv.ErrSyntax) {
-			return "'" + strings.ToLower(z.asOwnTime(strings.ToUpper(text)))
+			if countDigits(text) > 0 { // it may be a time
+				text = z.asOwnTime(strings.ToUpper(text))
+			}
+			return "'" + strings.ToLower(text)
 		}
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			return z.keyOf(n)
@@ -117,19 +123,21 @@ func (c *cursor[R]) addOwnHint(hints []hint, column string, value any) []hint {
 
 // addHint takes the text of keyFunction for one column: the numbers of a query and of its parameter, and the key.
 func (s *statement) addHint(hints []hint, column int, text string) ([]hint, error) {
-	parts := strings.SplitN(text, " ", 4)
-	if len(parts) < 4 || parts[0] != keyFunction {
+	text, isHint := strings.CutPrefix(text, keyFunction+" ")
+	first, text, _ := strings.Cut(text, " ")
+	second, key, hasKey := strings.Cut(text, " ")
+	if !isHint || !hasKey {
 		return nil, errMatch
 	}
-	n, errQuery := strconv.Atoi(parts[1])
-	parameter, errParameter := strconv.Atoi(parts[2])
+	n, errQuery := strconv.Atoi(first)
+	parameter, errParameter := strconv.Atoi(second)
 	if errQuery != nil || errParameter != nil || n < 0 || n >= len(s.joins.keyQueries) || uint(parameter) >= uint(s.joins.keyQueries[n].parameters) {
 		return nil, errMatch
 	}
 	i := slices.IndexFunc(hints, func(h hint) bool { return h.query == &s.joins.keyQueries[n] })
 	if i < 0 {
 		i = len(hints)
-		hints = append(hints, hint{query: &s.joins.keyQueries[n], columns: slices.Repeat([]int{-1}, s.joins.keyQueries[n].parameters), key: parts[3]})
+		hints = append(hints, hint{query: &s.joins.keyQueries[n], columns: slices.Repeat([]int{-1}, s.joins.keyQueries[n].parameters), key: key})
 	}
 	hints[i].columns[parameter] = column
 	return hints, nil
@@ -143,7 +151,7 @@ type repeatedRead[R any] struct {
 	common []condition // that all these reads had
 	cost   int         // of these reads, in rows
 	tried  int         // the limit of the last attempt to keep the rows
-	kept   map[string][]R
+	kept   map[uint64][]R
 	bytes  int // of kept
 }
 
@@ -164,9 +172,9 @@ func (c *cursor[R]) lookUp(chosen selection, hints []hint) (kept []R, read iter.
 			return nil, c.read(chosen, &r.cost)
 		}
 	}
-	var key string
+	var key uint64
 	for _, h := range hints {
-		key += h.key + "\x00"
+		key = addKey(key, h.key)
 	}
 	return r.kept[key], nil
 }
@@ -236,77 +244,4 @@ func appendNames(dst []byte, texts ...string) []byte {
 		dst = append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 	}
 	return dst
-}
-
-// keep tries to read all rows into r.kept. It reports no error: the rows that the statement asks for may not have it,
-// and otherwise the usual read meets it again.
-func (c *cursor[R]) keep(r *repeatedRead[R], chosen selection, hints []hint) {
-	s := c.statement
-	fail, unfinished := s.fail, s.unfinished
-	s.fail = func(error) {}
-	defer func() { s.fail, s.unfinished = fail, unfinished }()
-	r.tried = math.MaxInt // unless the limit is the only obstacle
-	queries := make([]*sqlite3.Stmt, len(hints))
-	for i, h := range hints {
-		if h.query == nil {
-			continue
-		}
-		stmt, _, err := s.db.conn.Prepare(h.query.sql)
-		if err != nil {
-			return
-		}
-		defer stmt.Close()
-		queries[i] = stmt
-	}
-	kept := map[string][]R{}
-	var rows, bytes int
-	for row, err := range c.read(chosen, &rows) {
-		if err != nil {
-			return
-		}
-		if limit := keepFactor * r.cost; rows > limit {
-			r.tried = limit
-			return
-		}
-		key, err := c.keyOf(&row, hints, queries)
-		if err != nil || s.keptBytes+bytes > maxKeptBytes {
-			return
-		}
-		if key != "" {
-			if c.table.clone != nil {
-				row = c.table.clone(row)
-			}
-			kept[key] = append(kept[key], row)
-			bytes += keptRowBytes + len(key) + c.table.bytes(&row)
-		}
-	}
-	r.kept, r.bytes = kept, bytes
-	s.keptBytes += bytes
-}
-
-// keyOf returns the keys of a row, or "" if one of them is null.
-func (c *cursor[R]) keyOf(row *R, hints []hint, queries []*sqlite3.Stmt) (keys string, _ error) {
-	for i, h := range hints {
-		value, err := c.sideOf(row, h, queries[i])
-		if value == nil || err != nil {
-			return "", err
-		}
-		keys += c.table.db.zone.keyOf(value) + "\x00"
-	}
-	return keys, nil
-}
-
-// sideOf returns a row's value for the side of a hint.
-func (c *cursor[R]) sideOf(row *R, h hint, query *sqlite3.Stmt) (any, error) {
-	valueOf := func(column int) any { return c.table.db.zone.sqlValue(c.table.columns[column].value(row)) }
-	if h.query == nil {
-		return valueOf(c.table.indexOf(h.own)), nil
-	}
-	args := make([]any, h.query.parameters)
-	for parameter := range args {
-		column := h.columns[parameter]
-		args[parameter] = valueOf(column)
-		c.sources[column].meet(args[parameter]) // an error may tell why no row matches
-	}
-	return selectValue(query, args...)
 }
