@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"iter"
@@ -166,7 +167,8 @@ func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
 	}
 	if c.values[n] == nil {
 		c.values[n] = c.table.db.zone.sqlValue(c.table.columns[n].value(&c.row))
-		if text, ok := c.values[n].(rawText); ok && c.table.columns[n].declared == jsonType {
+		text, isRaw := c.values[n].(rawText)
+		if isRaw && c.table.columns[n].declared == jsonType && bytes.IndexByte(text, '\\') >= 0 {
 			c.values[n] = rawText(filter.WithPlainStrings(text)) // so that a search does not depend on the producer's escapes
 		}
 		c.sources[n].meet(c.values[n])
@@ -176,12 +178,16 @@ func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
 
 // sqlValue turns a time into a text. An empty string and the zero time become nil.
 func (z zone) sqlValue(value any) any {
-	t, isTime := value.(time.Time)
-	switch {
-	case value == "", isTime && t.IsZero():
-		return nil
-	case isTime:
-		return z.format(t)
+	switch v := value.(type) {
+	case string:
+		if v == "" {
+			return nil
+		}
+	case time.Time:
+		if v.IsZero() {
+			return nil
+		}
+		return z.format(v)
 	}
 	return value
 }
@@ -199,7 +205,7 @@ func setResult(ctx sqlite3.Context, value any) error {
 		ctx.ResultText(v)
 	case rawText:
 		if v != nil {
-			ctx.ResultText(unsafe.String(unsafe.SliceData(v), len(v))) // SQLite copies it; ResultRawText would copy it twice
+			ctx.ResultText(borrow(v))
 		}
 	case []byte:
 		if v != nil {
@@ -210,6 +216,10 @@ func setResult(ctx sqlite3.Context, value any) error {
 	}
 	return nil
 }
+
+// borrow returns bytes as a string for a function that does not keep it. SQLite copies each text, and the library's
+// functions for raw text would copy it twice.
+func borrow(text []byte) string { return unsafe.String(unsafe.SliceData(text), len(text)) }
 
 // textsOf returns the list of an "in", if it is short and has only texts.
 func textsOf(list sqlite3.Value) (texts []string, ok bool) {

@@ -233,7 +233,7 @@ func bind(stmt *sqlite3.Stmt, parameter int, value any) error {
 		return stmt.BindText(parameter, v)
 	case rawText:
 		if v != nil {
-			return stmt.BindRawText(parameter, v)
+			return stmt.BindText(parameter, borrow(v))
 		}
 	case []byte:
 		if v != nil {

@@ -206,6 +206,8 @@ type source struct {
 	// isEventTime is true for the column time of events, and for its copies.
 	isEventTime bool
 	hadNull     bool
+	// One example stands for all integers, and one for all floats.
+	hadInteger, hadFloat bool
 	// isJSON is true for a column of the cluster that may have JSON text. jsonWords has its first value of each type.
 	isJSON    bool
 	jsonWords [len(jsonStarts)]string
@@ -241,22 +243,43 @@ func (s *source) meet(value any) {
 		if s.mayBeNew(v) {
 			s.keep(newExample(value, s))
 		}
-	case int64, float64:
+	case int64:
+		if !s.hadInteger {
+			s.hadInteger = true
+			s.keep(newExample(value, s))
+		}
+	case float64:
+		s.hadFloat = true
 		s.keep(newExample(value, s))
 	}
 }
+
+// wants is false only if meet would ignore a text.
+func (s *source) wants(text string) bool { return s.isJSON || s.mayBeNew(text) }
 
 // mayBeNew spares most values of a long read the work of keep.
 func (s *source) mayBeNew(text string) bool {
 	if s.isTimeColumn && len(s.bounds) == 0 && len(s.examples) > 0 {
 		return strings.HasSuffix(text, " 00:00:00") != s.examples[0].midnight || hasOffset(text)
 	}
-	return s.words < maxWords || text == "" || text[0] <= '9'
+	if text == "" || text[0] <= '9' {
+		return true
+	}
+	return s.words < maxWords && !s.hasWord(text)
+}
+
+func (s *source) hasWord(word string) bool {
+	for i := range s.examples {
+		if old, _ := s.examples[i].value.(string); old == word {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *source) keep(e example) {
 	if e.kind == wordKind {
-		if s.words < maxWords && !slices.ContainsFunc(s.examples, func(old example) bool { return old.value == e.value }) {
+		if s.words < maxWords && !s.hasWord(e.text()) {
 			s.words++
 			s.examples = append(s.examples, e)
 		}

@@ -70,11 +70,11 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 		}
 	case text[0] == '"':
 		unquoted := filter.Unquote(text)
-		ctx.ResultRawText(unquoted)
-		if known.source != nil {
+		ctx.ResultText(borrow(unquoted))
+		if known.source != nil && known.source.wants(borrow(unquoted)) {
 			known.source.meet(string(unquoted))
 		}
-	case !setNumber(ctx, string(text), known.source):
+	case !setNumber(ctx, borrow(text), known.source):
 		s.blame(document.Text())
 		s.fail(s.mistake(path.Text(), fmt.Sprintf("the number %.60s has too many digits for SQLite", text),
 			"-> keeps its text, for decimal_sum, decimal_mul and decimal_cmp; cast(... -> ... as real) rounds it"))
@@ -145,10 +145,10 @@ func (p *jsonPath) missed(document sqlite3.Value) {
 
 // setNumber sets the result to a number of JSON. It returns false if that would lose digits.
 func setNumber(ctx sqlite3.Context, text string, from *source) bool {
-	if !strings.ContainsAny(text, ".eE") {
+	if digits := strings.TrimPrefix(text, "-"); countDigits(digits) == len(digits) {
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			ctx.ResultInt64(n)
-			if from != nil {
+			if from != nil && !from.hadInteger {
 				from.meet(n)
 			}
 			return true
@@ -156,7 +156,7 @@ func setNumber(ctx sqlite3.Context, text string, from *source) bool {
 	}
 	f, exact := parseFloat(text)
 	ctx.ResultFloat(f)
-	if from != nil {
+	if from != nil && !from.hadFloat {
 		from.meet(f)
 	}
 	return exact
@@ -168,7 +168,7 @@ func parseFloat(text string) (f float64, exact bool) {
 	if err != nil {
 		return 0, false
 	}
-	if len(text) <= floatDigits && !strings.ContainsAny(text, "eE") {
+	if len(text) <= floatDigits && !strings.Contains(text, "e") && !strings.Contains(text, "E") {
 		return f, true
 	}
 	want := filter.CanonicalNumber([]byte(text))
