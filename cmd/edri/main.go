@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/edri-io/edri/cmd/edri/internal/app"
+	_ "github.com/edri-io/edri/cmd/edri/internal/quickstart"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/traces"
 )
