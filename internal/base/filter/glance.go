@@ -51,8 +51,13 @@ func (c *condition) failsForEachValue(encoded []byte, e evaluation, cache *Cache
 
 // failsFor takes the bytes that begin with a value.
 func (c *condition) failsFor(b []byte, e evaluation, cache *Cache) bool {
-	if first := byteAt(b, 0); first == '{' || first == '[' {
+	first := byteAt(b, 0)
+	if first == '{' || first == '[' {
 		return false
+	}
+	if first-'0' <= 9 && c.op.orders() && c.kinds == kindNumber.set() { // two numbers never raise a doubt
+		after := skipNumber(b, 0)
+		return after != malformed && !c.op.Accepts(compare(numberOf(b[:after]), c.values[0]))
 	}
 	after := (&scanner{data: b}).value(0, 0, false)
 	if after == malformed {
