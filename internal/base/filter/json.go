@@ -259,7 +259,7 @@ func Unquote(quoted []byte) []byte {
 
 // WithPlainStrings returns valid JSON with only the escapes that JSON requires, each in its shortest form.
 func WithPlainStrings(data []byte) []byte {
-	if bytes.IndexByte(data, '\\') < 0 {
+	if !mayHaveLongEscape(data) {
 		return data
 	}
 	plain := make([]byte, 0, len(data))
@@ -272,7 +272,25 @@ func WithPlainStrings(data []byte) []byte {
 		if end == malformed {
 			return append(plain, data...)
 		}
-		plain, _ = jsontext.AppendQuote(append(plain, data[:start]...), Unquote(data[start:end])) // invalid UTF-8 becomes U+FFFD
+		if mayHaveLongEscape(data[start:end]) {
+			plain, _ = jsontext.AppendQuote(append(plain, data[:start]...), Unquote(data[start:end])) // invalid UTF-8 becomes U+FFFD
+		} else {
+			plain = append(plain, data[:end]...)
+		}
 		data = data[end:]
+	}
+}
+
+// mayHaveLongEscape reports whether JSON has \u or \/. Each other escape is required, and has no shorter form.
+func mayHaveLongEscape(b []byte) bool {
+	for {
+		at := bytes.IndexByte(b, '\\')
+		if at < 0 || at+1 == len(b) {
+			return false
+		}
+		if b[at+1] == 'u' || b[at+1] == '/' {
+			return true
+		}
+		b = b[at+2:]
 	}
 }

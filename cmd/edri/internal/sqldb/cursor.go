@@ -167,9 +167,10 @@ func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
 	}
 	if c.values[n] == nil {
 		c.values[n] = c.table.db.zone.sqlValue(c.table.columns[n].value(&c.row))
-		text, isRaw := c.values[n].(rawText)
-		if isRaw && c.table.columns[n].declared == jsonType && bytes.IndexByte(text, '\\') >= 0 {
-			c.values[n] = rawText(filter.WithPlainStrings(text)) // so that a search does not depend on the producer's escapes
+		if text, ok := c.values[n].(rawText); ok && c.table.columns[n].declared == jsonType {
+			if plain := filter.WithPlainStrings(text); !bytes.Equal(plain, text) {
+				c.values[n] = rawText(plain) // so that a search does not depend on the producer's escapes
+			}
 		}
 		c.sources[n].meet(c.values[n])
 	}
