@@ -26,7 +26,7 @@ const (
 	// readCostRows is the least cost of a read. The node sends a whole batch, even if SQLite stops at the first row.
 	readCostRows = 1000
 	// indexedCostRows is the cost of a read for which the node looks a name up.
-	indexedCostRows = 100
+	indexedCostRows = 250
 	// scannedPerSent is about how many events a node examines in the time that one takes to arrive.
 	scannedPerSent = 32
 	// keepFactor limits an attempt to keep rows, as a multiple of the earlier cost.
