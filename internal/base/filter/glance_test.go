@@ -3,6 +3,7 @@ package filter
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"math/rand/v2"
 	"reflect"
 	"strings"
@@ -150,6 +151,27 @@ func TestChildrenAcceptsWhatEncodingJSONAccepts(t *testing.T) {
 			got[string(Unquote(child.Name))] = child.Value
 		}
 		if !reflect.DeepEqual(got, want) {
+			t.Fatalf("%s: got %s, want %s", data, got, want)
+		}
+	}
+}
+
+func TestWithPlainStringsWritesEachStringAsTheStandardLibraryDoes(t *testing.T) {
+	t.Parallel()
+	g := generator{rand.New(rand.NewPCG(1, 2))}
+	text := func() (quoted string) {
+		for range g.IntN(4) {
+			quoted += g.pick("u", "/", "ä", "\u2028", `\\`, `\"`, `\n`, `\b`, `\/`, `\u00e4`, `\u001F`, `\u000a`)
+		}
+		return `"` + quoted + `"`
+	}
+	for range 5000 {
+		data := "{" + text() + ":[" + text() + "," + g.scalar() + "]}"
+		want := jsontext.Value(data)
+		if err := want.Format(); err != nil {
+			t.Fatal(err)
+		}
+		if got := WithPlainStrings([]byte(data)); !bytes.Equal(got, want) {
 			t.Fatalf("%s: got %s, want %s", data, got, want)
 		}
 	}

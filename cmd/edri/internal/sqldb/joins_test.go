@@ -211,3 +211,36 @@ func TestRandomJoinsGiveTheRowsOfPlainTables(t *testing.T) {
 		t.Errorf("only %d joins have kept their rows", fast)
 	}
 }
+
+// The inner table is so long that an attempt to keep its rows pauses. Some conditions change meanwhile.
+func TestAJoinContinuesItsAttemptToKeepRows(t *testing.T) {
+	slow.Test(t)
+	f := setup(t, Config{})
+	const inner = 20_000
+	g := generator{rand.New(rand.NewPCG(1, 2))}
+	for batch := range inner / 500 {
+		var ops []client.Op
+		for n := range 500 {
+			e := event.Event{ID: fmt.Sprint(batch, "-", n), Source: g.pick("/a", "/b", "/b"), Type: "t", Subject: fmt.Sprint("s", g.IntN(5000))}
+			ops = append(ops, client.AppendOp("all", event.ExpectAny, e))
+		}
+		must(f.client.Commit(t.Context(), ops...))
+	}
+	f.want("create table copy as select position, subject, source from events; create index by_subject on copy(subject)")
+	const join = "select value, position from generate_series(0, 200) cross join %s on subject = 's' || value %s order by 1, 2"
+	for i := range 6 {
+		more := ""
+		if i > 0 {
+			more = fmt.Sprintf("and source = iif(value < %d, '/b', '/a')", 5+g.IntN(15))
+		}
+		check(f.run(fmt.Sprintf(join, "copy", more)))
+		want := f.rows
+		check(f.run(fmt.Sprintf(join, "events", more)))
+		if !slices.Equal(f.rows, want) || f.db.current.keptBytes == 0 {
+			t.Fatalf("%s: got %d rows with %d kept bytes, want the %d rows of the copy", more, len(f.rows), f.db.current.keptBytes, len(want))
+		}
+		if rows := f.db.Rows(); i == 0 && rows > inner+1000 {
+			t.Errorf("read %d rows of a table with %d", rows, inner)
+		}
+	}
+}
