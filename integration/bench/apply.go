@@ -50,7 +50,7 @@ func (b *bench) apply(ctx context.Context) error {
 	}
 	var programs []string
 	for _, source := range sources {
-		program, err := b.buildReplay(ctx, source)
+		program, err := b.build(ctx, source, "./integration/bench/replay")
 		if err != nil {
 			return err
 		}
@@ -68,14 +68,14 @@ func (b *bench) apply(ctx context.Context) error {
 	return nil
 }
 
-// buildReplay compiles the command replay of a checkout.
-func (b *bench) buildReplay(ctx context.Context, source string) (program string, _ error) {
-	made, err := os.MkdirTemp(b.dir, "replay")
-	program, absErr := filepath.Abs(filepath.Join(made, "replay"))
+// build compiles a command, given as a package or a file, with the packages of a checkout.
+func (b *bench) build(ctx context.Context, source, command string) (program string, _ error) {
+	made, err := os.MkdirTemp(b.dir, "build")
+	program, absErr := filepath.Abs(filepath.Join(made, "program"))
 	if err := errors.Join(err, absErr); err != nil {
 		return "", err
 	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", program, "./integration/bench/replay")
+	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", program, command)
 	cmd.Dir, cmd.Stderr = source, os.Stderr
 	return program, cmd.Run()
 }

@@ -40,7 +40,7 @@ type settings struct {
 
 func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.binaries, "bin", "bin", "folder of edri and edri-server")
-	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions and apply")
+	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions, apply and runs")
 	flags.StringVar(&s.oldSDK, "old-sdk", "", "folder sdk of the source of -old; with it, versions compares Python and TypeScript too")
 	flags.StringVar(&s.rates, "rates", allRates, "what versions compares")
 	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos and steps (default: a temporary server)")
@@ -154,6 +154,7 @@ var all = []struct {
 	{"output", (*bench).output, "tokens that 64 TypeScript runs stream to their readers, beside DBOS's streams; after 'make peers outside'"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old"},
 	{"apply", (*bench).apply, "processor time of apply on recorded appends and runs; with -old and -old-sdk, divided by that version's"},
+	{"runs", (*bench).runs, "the nodes' processor time for a Go run, divided by that of the version -old and -old-sdk"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
 	{"archive", (*bench).archive, "rate and memory during -full appends with an archive, divided by the same without; its lag; a replay"},
 	{"sql", (*bench).sql, "processor time of groups and joins on 200,000 events, divided by DuckDB's; after 'make outside'"},

@@ -22,7 +22,7 @@ type rates map[string]float64
 
 // versions compares the rates of appends, keys, deliveries, requests, runs and searches with the rates of the binaries in the
 // folder -old. Each version has a cluster and a command line of its own, and they are measured in turn.
-func (b *bench) versions(ctx context.Context) (err error) {
+func (b *bench) versions(ctx context.Context) error {
 	trials, err := b.chosenTrials()
 	if err != nil {
 		return err
@@ -39,6 +39,15 @@ func (b *bench) versions(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	return b.withBothVersions(ctx, func(clusters [2]*cluster.Cluster) error {
+		both[0].cluster, both[1].cluster = clusters[0], clusters[1]
+		return b.compareRates(ctx, both, trials)
+	})
+}
+
+// withBothVersions calls f with a cluster of the version -old, and a cluster of this version.
+func (b *bench) withBothVersions(ctx context.Context, f func([2]*cluster.Cluster) error) (err error) {
+	var both [2]*cluster.Cluster
 	for i, binaries := range []string{b.old, b.binaries} {
 		dir, err := os.MkdirTemp(b.dir, "version")
 		if err != nil {
@@ -52,9 +61,9 @@ func (b *bench) versions(ctx context.Context) (err error) {
 		if err := c.WaitReady(ctx); err != nil {
 			return err
 		}
-		both[i].cluster = c
+		both[i] = c
 	}
-	return b.compareRates(ctx, both, trials)
+	return f(both)
 }
 
 const allRates = "appends,keys,deliveries,runs,searches"
