@@ -48,7 +48,7 @@ func (n *Node) startRaft() error {
 	if err != nil {
 		return err
 	}
-	n.writes.begin(r)
+	n.writes.begin(r, n.files.News.Announce)
 	n.reads.Begin(r)
 	n.env.Tasks.Add(8)
 	n.env.Raft.Store(r)

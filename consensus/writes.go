@@ -48,9 +48,9 @@ func newWrites(s shared.Env, cfg Config, peers peercall.Requester) *writes {
 }
 
 // begin creates the proposer, which batches commits into Raft entries. Call begin before other goroutines can see the
-// Raft instance.
-func (w *writes) begin(own proposer.Applier) {
-	w.proposer = proposer.New(own, w.env.RaftStopped, w.env.Distances, w.stamp)
+// Raft instance. proposer.New describes announce.
+func (w *writes) begin(own proposer.Applier, announce func(bool)) {
+	w.proposer = proposer.New(own, w.env.RaftStopped, w.env.Distances, w.stamp, announce)
 }
 
 // refuseStoring makes commits that store data fail with the given error. Pass nil to allow these commits again.

@@ -56,7 +56,8 @@
 // # An idle leader
 //
 // raft 1.7.3 calls each follower hundreds of times per second, even if nothing has changed. idle_appends.go delays calls that
-// carry no new information, and heartbeat_delay.go delays heartbeats until they are needed.
+// carry no new information, and heartbeat_delay.go delays heartbeats until they are needed. Under a heavy load,
+// idle_appends.go also delays a call with only a new commit index, because the next entry is about to carry that index.
 //
 // If a client waits on a follower, commit_notice.go reports a commit to the follower sooner than Raft would. It does so for
 // forwarded commits and reads, and also for readers that wait for new events.

@@ -15,7 +15,8 @@ const holdFor = 5 * time.Second
 // transport delays such a call until one of two things happens:
 //
 //	an entry is stored       the call is answered here, and raft sends the entry at once
-//	an entry is committed    the call goes out with the newest commit index, unless that is of a later term
+//	an entry is committed    the call goes out with the newest commit index, unless that is of a later term, or the
+//	                         next entry is about to carry it (see Announce)
 //
 // News does not delay heartbeats. A failed heartbeat releases the delayed call, because the follower may have
 // restarted and lost the commit index. A nil *News delays nothing.
@@ -36,9 +37,10 @@ type progress struct {
 	term      uint64 // the term of the last committed entry
 	urged     uint64 // followers must learn at once of commits up to this index; see Urge
 	// eager lists the followers with waiting readers (see SetEager), or is nil. A pointer keeps News comparable.
-	eager *[]raft.ServerID
-	inRow int // the number of entries that have arrived in quick succession; see busyGap
-	ended bool
+	eager     *[]raft.ServerID
+	inRow     int  // the number of entries that have arrived in quick succession; see busyGap
+	announced bool // another entry will probably follow at once; see Announce
+	ended     bool
 }
 
 // over reports whether this record of the leader's log is no longer valid for calls in the given term. A later leader
@@ -65,6 +67,12 @@ func (n *News) Committed(index, term uint64) {
 			n.committedAt = time.Now()
 		}
 	})
+}
+
+// Announce records whether another entry will probably follow at once. While that is so, a new commit index waits for that
+// entry, unless a client waits for it on a follower (see Urge and SetEager).
+func (n *News) Announce(follows bool) {
+	n.tell(func() { n.now.announced = follows })
 }
 
 // End releases the AppendEntries calls that wait for new entries or commits. Later calls are not delayed.
@@ -131,12 +139,14 @@ func (i *idling) hold(id raft.ServerID, args *raft.AppendEntriesRequest, resp *r
 		now, next := i.news.look()
 		last := i.last(id)
 		switch {
-		case now.over(args.Term) || last.term != args.Term || last.end != args.PrevLogEntry || last.committed < args.LeaderCommitIndex:
+		case now.over(args.Term) || last.term != args.Term || last.end != args.PrevLogEntry:
+			return args, true
+		case last.committed < args.LeaderCommitIndex && !now.announced:
 			return args, true
 		case now.stored > last.end:
 			*resp = last.resp
 			return nil, false
-		case now.committed > last.committed:
+		case now.committed > last.committed && !now.announced:
 			newer := *args
 			newer.LeaderCommitIndex = now.committed
 			return &newer, true

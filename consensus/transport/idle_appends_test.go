@@ -35,6 +35,17 @@ func TestCallsWithoutNewsAreHeldBack(t *testing.T) {
 		"the same end":  {func(n *News, _ *Raft, _ *listening) { n.Stored(9) }, holdFor, 7},
 		"a commit":      {func(n *News, _ *Raft, _ *listening) { n.Committed(9, 2) }, 0, 9},
 		"an old commit": {func(n *News, _ *Raft, _ *listening) { n.Committed(7, 2) }, holdFor, 7},
+		"a commit, and the announced entry": {func(n *News, _ *Raft, _ *listening) {
+			n.Announce(true)
+			n.Committed(9, 2)
+			synctest.Wait()
+			n.Stored(10)
+		}, 0, -1},
+		"a commit, and the announced entry does not come": {func(n *News, _ *Raft, _ *listening) {
+			n.Announce(true)
+			n.Committed(9, 2)
+			time.AfterFunc(time.Millisecond, func() { n.Announce(false) })
+		}, time.Millisecond, 9},
 		// The node was deposed, and the next leader has replaced its entries up to 9.
 		"a commit of a later term": {func(n *News, _ *Raft, _ *listening) { n.Stored(9); n.Committed(9, 3) }, 0, 7},
 		"the end":                  {func(n *News, _ *Raft, _ *listening) { n.End() }, 0, 7},

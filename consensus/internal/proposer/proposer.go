@@ -2,6 +2,7 @@ package proposer
 
 import (
 	"errors"
+	"math"
 	"sync"
 	"time"
 
@@ -80,13 +81,18 @@ type Proposer struct {
 	running     sync.WaitGroup
 	// spacing is true for a short time after each entry, if the round trip to the followers is long. It spreads the
 	// entries evenly over the round trip; see dueLocked.
-	spacing bool
+	spacing   bool
+	gathering gathering
 }
 
 // New starts a Proposer, which refuses commits until SetTerm is called. Close stops it.
-func New(r Applier, raftStopped chan struct{}, distances *shared.Distances, header func() core.EntryHeader) *Proposer {
+//
+// The Proposer calls announce with true when the load is so high that another entry will probably follow at once, and
+// with false when that is over. That function must not block.
+func New(r Applier, raftStopped chan struct{}, distances *shared.Distances, header func() core.EntryHeader, announce func(bool)) *Proposer {
 	p := &Proposer{raft: r, raftStopped: raftStopped, distances: distances, header: header}
 	p.wake = sync.NewCond(&p.mu)
+	p.gathering = gathering{timer: time.AfterFunc(math.MaxInt64, p.endGathering), announce: announce}
 	p.running.Add(1)
 	go p.run()
 	return p
@@ -123,6 +129,7 @@ func (p *Proposer) SetTerm(term uint64) {
 		left, p.queue, p.bytes = p.queue, nil, 0
 	}
 	p.term = term
+	p.stopGatheringLocked()
 	p.wake.Broadcast()
 	p.mu.Unlock()
 	for _, q := range left {
@@ -168,7 +175,8 @@ func (p *Proposer) dueLocked() bool {
 	if count, _ := p.distances.Overlap(); count > 0 && !p.spacing && p.flyingBytes < maxOverlapBytes {
 		return p.flights < proposerDepth+count
 	}
-	return p.flights < proposerDepth && (p.flying < crowdedCommits || p.bytes >= fullEntryBytes)
+	crowded := p.flying >= crowdedCommits || len(p.queue) < p.gathering.expected
+	return p.flights < proposerDepth && (!crowded || p.bytes >= fullEntryBytes)
 }
 
 func (p *Proposer) endSpacing() {
@@ -213,6 +221,7 @@ func (p *Proposer) next() (items []Queued, term uint64) {
 	p.flights++
 	p.flying += n
 	p.flyingBytes += size
+	p.stopGatheringLocked()
 	if count, gap := p.distances.Overlap(); count > 0 && !p.spacing {
 		p.spacing = true
 		time.AfterFunc(gap, p.endSpacing)
@@ -225,21 +234,25 @@ func (p *Proposer) propose(items []Queued, term uint64) {
 	for i := range items {
 		commits[i] = items[i].Commit
 	}
+	began := time.Now()
 	future := p.raft.ApplyLog(InTerm(core.EncodeEntry(p.header(), commits), term), EnqueueTimeout)
 	p.running.Add(1)
 	go func() {
 		defer p.running.Done()
-		p.finish(items, shared.Await(future, p.raftStopped))
+		err := shared.Await(future, p.raftStopped)
+		p.finish(items, time.Since(began), err)
 	}()
 }
 
-func (p *Proposer) finish(items []Queued, err error) {
+func (p *Proposer) finish(items []Queued, took time.Duration, err error) {
 	p.mu.Lock()
+	p.gatherLocked(took)
 	p.flights--
 	p.flying -= len(items)
 	for i := range items {
 		p.flyingBytes -= len(items[i].Commit)
 	}
+	p.announceLocked()
 	p.wakeIfDueLocked()
 	p.mu.Unlock()
 	refusal := RefusalOf(err)

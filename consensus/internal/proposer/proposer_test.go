@@ -103,7 +103,7 @@ func commitsOf(t *testing.T, entry []byte) int {
 func TestProposerCoalescesWhatWaitsWhileTwoEntriesFly(t *testing.T) {
 	t.Parallel()
 	fake := &fakeRaft{entries: make(chan fakeFuture, 8)}
-	p := New(fake, make(chan struct{}), &shared.Distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
+	p := New(fake, make(chan struct{}), &shared.Distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} }, func(bool) {})
 	r := newRecorder()
 	if err := p.Enqueue(items(r, 1, 10), 7); err == nil || err.Code != event.CodeNotLeader {
 		t.Fatalf("before leading: got %v, want not_leader", err)
@@ -148,7 +148,7 @@ func TestAnEntryWaitsBesideACrowdedOneUntilItIsFull(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		fake, dead := &fakeRaft{entries: make(chan fakeFuture, 8)}, make(chan struct{})
-		p := New(fake, dead, &shared.Distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
+		p := New(fake, dead, &shared.Distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} }, func(bool) {})
 		defer p.Close()
 		defer close(dead)
 		p.SetTerm(7)
@@ -178,7 +178,7 @@ func TestAnEntryWaitsBesideACrowdedOneUntilItIsFull(t *testing.T) {
 func TestProposerTellsAtOnceOfUnknownOutcomesWhereTheyCanBeAskedForAgain(t *testing.T) {
 	t.Parallel()
 	fake := &fakeRaft{entries: make(chan fakeFuture, 1)}
-	p := New(fake, make(chan struct{}), &shared.Distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
+	p := New(fake, make(chan struct{}), &shared.Distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} }, func(bool) {})
 	defer p.Close()
 	p.SetTerm(7)
 	r := newRecorder()
@@ -202,7 +202,7 @@ func TestProposerTellsAtOnceOfUnknownOutcomesWhereTheyCanBeAskedForAgain(t *test
 func TestProposerRefusesWhatItsQueueCannotHold(t *testing.T) {
 	t.Parallel()
 	fake := &fakeRaft{entries: make(chan fakeFuture, 8)}
-	p := New(fake, make(chan struct{}), &shared.Distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
+	p := New(fake, make(chan struct{}), &shared.Distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} }, func(bool) {})
 	p.SetTerm(7)
 	r := newRecorder()
 	for range proposerDepth {
