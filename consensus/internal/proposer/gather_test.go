@@ -67,9 +67,9 @@ func TestAnEntryWaitsForTheCallersOfACrowdedOne(t *testing.T) {
 		"as long as the last entry took": func(t *testing.T) {
 			l := afterAnEntry(t, 40, time.Millisecond)
 			l.enqueue(1, 10)
-			time.Sleep(time.Millisecond - 1)
+			time.Sleep(time.Millisecond - time.Nanosecond)
 			l.expect(0, true)
-			time.Sleep(1)
+			time.Sleep(time.Nanosecond)
 			l.expect(1, false)
 		},
 		"not long after a slow entry": func(t *testing.T) {
