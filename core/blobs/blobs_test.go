@@ -358,6 +358,18 @@ func TestAStalledUploadGivesWayOnlyToAPutOfItsNameThatNeedsTheRoom(t *testing.T)
 	}
 }
 
+func TestAnEarlyStalledUploadGivesWayWhileAPutOfUnknownSizeGrows(t *testing.T) {
+	n, ctx := setup(t), t.Context()
+	data := content(3 * blob.ChunkBytes)
+	n.want(n.store.SetQuota(ctx, 3*blob.ChunkBytes), "")
+	_, err := n.store.Begin(ctx, upload, blob.Options{})
+	n.want(err, "")
+	n.want(n.store.Write(ctx, upload, 0, data[:blob.ChunkBytes]), "")
+	n.pass(10 * time.Second)
+	n.put("doc", data, blob.Options{})
+	n.wantOnly(data)
+}
+
 func TestBlobsEndWithTheLastRunOfTheirID(t *testing.T) {
 	n := setup(t)
 	n.runs["r"], n.runs["r2"] = true, true

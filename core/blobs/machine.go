@@ -49,7 +49,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 		Name: name,
 		Ops: []core.Row{
 			define(ops.BeginBlob, "begin_blob", m.begin),
-			define(ops.WriteBlob, "write_blob", write),
+			define(ops.WriteBlob, "write_blob", m.write),
 			define(ops.FinishBlob, "finish_blob", m.finish).Spares(),
 			define(ops.AbortBlob, "abort_blob", func(tx *core.Tx, o *op) error { return m.deleteKey(tx, uploadKey(o.Upload)) }).Spares(),
 			define(ops.DeleteBlob, "delete_blob", m.deleteOrRelease).Spares(),

@@ -38,7 +38,7 @@ func (m *Machine) begin(tx *core.Tx, o *op) error {
 			return err
 		}
 	}
-	if err := m.makeRoom(tx, o); err != nil {
+	if err := m.makeRoom(tx, o.Name, e, o.Size); err != nil {
 		return err
 	}
 	if err := recount(tx, nil, e); err != nil {
@@ -52,10 +52,16 @@ func (m *Machine) begin(tx *core.Tx, o *op) error {
 	return changeAges(tx, func() { tx.Put(e.ageKey(), []byte(o.Name)) })
 }
 
-// makeRoom deletes the stalled uploads with the name and the lifetime of a new upload, if that one fits only without
-// them. They are probably earlier tries of a program that was killed. The new upload cannot be refused after a deletion.
-func (m *Machine) makeRoom(tx *core.Tx, o *op) error {
-	prefix := kindUpload + o.Name + "/"
+// makeRoom deletes the stalled uploads with the name and the lifetime of an upload, if that one can grow by some bytes
+// only without them. They are probably earlier tries of a program that was killed. The growth cannot be refused after a
+// deletion.
+func (m *Machine) makeRoom(tx *core.Tx, name string, upload *entry, growth int64) error {
+	t, err := readTotals(tx)
+	missing := growth - (t.Quota - t.Bytes)
+	if growth <= 0 || missing <= 0 || err != nil {
+		return err
+	}
+	prefix := kindUpload + name + "/"
 	keys, err := keysUnder(tx, prefix, "", maxDeletedAtOnce)
 	if err != nil {
 		return err
@@ -67,15 +73,13 @@ func (m *Machine) makeRoom(tx *core.Tx, o *op) error {
 		if err != nil {
 			return err
 		}
-		if !strings.Contains(key[len(prefix):], "/") && e.lifetime == (lifetime{o.TTL, o.WithRun}) && tx.Now()-e.stamp >= int64(stalledAfter) {
+		if !strings.Contains(key[len(prefix):], "/") && key != upload.key && e.lifetime == upload.lifetime && tx.Now()-e.stamp >= int64(stalledAfter) {
 			stalled = append(stalled, e)
 			held += max(e.size, e.reserved)
 		}
 	}
-	t, err := readTotals(tx)
-	// A put of an unknown size will come at least as far as its earlier tries.
-	if free := t.Quota - t.Bytes; err != nil || cmp.Or(o.Size, held) <= free || o.Size > free+held {
-		return err
+	if held < missing {
+		return nil
 	}
 	for _, e := range stalled {
 		if err := m.delete(tx, e); err != nil {
@@ -152,7 +156,7 @@ func errNoUpload(u blob.Upload) error {
 }
 
 // write appends a chunk, unless the upload has it.
-func write(tx *core.Tx, o *op) error {
+func (m *Machine) write(tx *core.Tx, o *op) error {
 	e, err := readEntry(tx, uploadKey(o.Upload))
 	if e == nil || err != nil {
 		return cmp.Or(err, errNoUpload(o.Upload))
@@ -164,11 +168,14 @@ func write(tx *core.Tx, o *op) error {
 	old := *e
 	e.size += int64(len(o.data))
 	e.stamp = tx.Now()
-	if err := recount(tx, &old, e); err != nil {
+	position, err := tx.AppendChunk(o.data) // first, because a refusal cannot undo makeRoom
+	if err != nil {
 		return err
 	}
-	position, err := tx.AppendChunk(o.data)
-	if err != nil {
+	if err := m.makeRoom(tx, o.Name, e, e.size-max(old.size, e.reserved)); err != nil {
+		return err
+	}
+	if err := recount(tx, &old, e); err != nil {
 		return err
 	}
 	tx.Put(key, appendNumbers(nil, int64(position), int64(len(o.data))))
