@@ -115,6 +115,34 @@ func TestAnErasureDeletesAContinuedGrandchildWhoseParentAndFirstRunAreDeleted(t 
 	}
 }
 
+func TestAnErasureFindsAGrandchildAfterItsParentIsSwept(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	leaf := workflows.Define("leaf", 1, func(_ workflows.Context, in string) (string, error) { return in, nil })
+	child := workflows.Define("child", 1, func(ctx workflows.Context, in string) (string, error) {
+		return leaf.RunChild(ctx, in, workflows.ChildOptions{ID: "leaf-" + in})
+	})
+	parent := workflows.Define("parent", 1, func(ctx workflows.Context, in string) (string, error) {
+		return child.RunChild(ctx, in, workflows.ChildOptions{ID: "child-" + in})
+	})
+	defer g.workAs(access.Admin, parent, child, leaf)()
+	for name, id := range map[string]string{"prefix": "customer/a", "filter": "old", "other": "customer/b"} {
+		must[string](t)(g.startFlow(parent, id, name).Result(g.ctx))
+		g.fine(g.admin.DeleteRun(g.ctx, client.RunID{ID: "child-" + name}))
+	}
+	g.awaitCount(0, client.Query{StreamPrefix: "run/child-"})
+
+	owner := g.admin.Owner("customer/a")
+	owner.Runs = "id = 'old'"
+	must[client.OwnerErasure](t)(owner.Erase(g.ctx, client.RefuseOpenRuns))
+	for name, want := range map[string]event.Code{"prefix": event.CodeNotFound, "filter": event.CodeNotFound, "other": ""} {
+		if _, err := g.admin.Run(g.ctx, client.RunID{ID: "leaf-" + name}, client.Linearizable); event.CodeOf(err) != want {
+			t.Errorf("the grandchild of %s: got %v, want the code %q", name, err, want)
+		}
+	}
+}
+
 func TestARunTakesItsResponsesAlongAfterItsRequestsHaveLeftTheDisks(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

@@ -1,8 +1,7 @@
 package engine
 
 import (
-	"fmt"
-	"strconv"
+	"cmp"
 	"strings"
 
 	"github.com/edri-io/edri/core"
@@ -19,53 +18,32 @@ func HasRun(tx *core.Tx, id string) (bool, error) {
 // Call OnIDFreed before the node is opened.
 func (m *Machine) OnIDFreed(tell func(tx *core.Tx, id string) error) { m.applier.IDFreed = tell }
 
-// maxAncestors bounds the work of OriginOfName.
-const maxAncestors = 16
-
 // OriginOfName finds the latest run whose id is a name, or else the name's longest beginning before a slash. It returns
 // the result of OriginOf for that run, or 0 if there is no such run. Any machine's transaction may be passed.
 //
-// It also returns the ids of the run's parent, grandparent and so on, up to the first deleted run. It leaves out the ids
-// that the name already begins with.
+// It also returns the ids of the runs above that run, without those that the name already begins with.
 func OriginOfName(tx *core.Tx, name string) (origin uint64, ancestors []string, err error) {
 	tx = tx.In(rows.Table)
 	var number uint64
-	for id, found := name, true; found && number == 0; id, _, found = strings.CutLast(id, "/") {
-		if number, err = rows.LatestRun(tx, []byte(id)); err != nil {
-			return 0, nil, err
-		}
+	for id, found := name, true; found && number == 0 && err == nil; id, _, found = strings.CutLast(id, "/") {
+		number, err = rows.LatestRun(tx, []byte(id))
 	}
-	for range maxAncestors {
-		row, err := tx.Get(rows.NumberKey(rows.KindDetails, number))
-		if number == 0 || row == nil && origin != 0 || err != nil { // a run without a parent may have no details
-			return origin, ancestors, err
-		}
-		d, err := rows.ParseDetails(row)
-		if origin == 0 && err == nil {
-			origin, err = originIn(tx, number, Lineage(d.Lineage))
-		}
-		parent, digits, isChild := strings.CutLast(string(d.Parent), "/")
-		if !isChild || err != nil {
-			return origin, ancestors, err
-		}
-		if !strings.HasPrefix(name, parent+"/") {
-			ancestors = append(ancestors, parent)
-		}
-		if number, err = strconv.ParseUint(digits, 10, 64); err != nil {
-			return 0, nil, fmt.Errorf("read the parent of the run of %q: %w", name, err)
-		}
+	if number == 0 || err != nil {
+		return 0, nil, err
 	}
-	return origin, ancestors, nil
-}
-
-func originIn(tx *core.Tx, number uint64, l Lineage) (uint64, error) {
-	row, err := tx.Get(rows.NumberKey(rows.KindRun, number))
-	if err != nil {
-		return 0, err
+	row, rowErr := tx.Get(rows.NumberKey(rows.KindRun, number))
+	d, err := rows.ReadDetails(tx, number)
+	if err := cmp.Or(rowErr, err); err != nil {
+		return 0, nil, err
 	}
 	r, err := rows.ParseRun(number, row)
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
-	return OriginOf(publicRun(r), l), nil
+	for id := range d.EachAncestor {
+		if !strings.HasPrefix(name, id+"/") {
+			ancestors = append(ancestors, id)
+		}
+	}
+	return rows.Origin(r, &d), ancestors, nil
 }

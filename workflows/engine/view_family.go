@@ -46,7 +46,8 @@ func Family(v *core.View, chosen func(id string) bool, origins []uint64) (family
 	return family, it.Err()
 }
 
-// belongsByDetails reports whether a run is or has one of the origins, or has a parent with a chosen id. That parent may be deleted.
+// belongsByDetails reports whether a run or an ancestor has one of the origins, or an ancestor has a chosen id. That
+// ancestor, and the runs in between, may be deleted.
 func belongsByDetails(v *core.View, r *rows.Run, chosen func(id string) bool, origins []uint64) (bool, error) {
 	row, err := v.Get(rows.Table, rows.NumberKey(rows.KindDetails, r.Number))
 	if err != nil {
@@ -56,13 +57,16 @@ func belongsByDetails(v *core.View, r *rows.Run, chosen func(id string) bool, or
 	if err != nil {
 		return false, err
 	}
-	for _, number := range []uint64{r.Number, OriginOf(publicRun(r), Lineage(d.Lineage))} {
-		if _, found := slices.BinarySearch(origins, number); found {
+	isOrigin := func(number uint64) bool {
+		_, found := slices.BinarySearch(origins, number)
+		return found
+	}
+	for id, origin := range d.EachAncestor {
+		if chosen(id) || isOrigin(origin) {
 			return true, nil
 		}
 	}
-	parent, _, found := strings.CutLast(string(d.Parent), "/")
-	return found && chosen(parent), nil
+	return isOrigin(r.Number) || isOrigin(rows.Origin(r, &d)), nil
 }
 
 // Descendants returns the runs below those with a chosen id or in the family, oldest first. It leaves out the runs that

@@ -256,6 +256,13 @@ func (x *execution) newRun(o *runop.Start, values map[string]attr.Value, from or
 	case from.parent != nil:
 		r.Parent, r.Seq = from.parent.Number, from.seq
 		d.Parent, d.Root = []byte(from.parent.Name()), from.parent.Pin
+		if x.tx.Feature() >= feature.Owners {
+			parents, err := rows.ReadDetails(x.tx, from.parent.Number)
+			if err != nil {
+				return nil, err
+			}
+			d.SetAncestors(from.parent, &parents)
+		}
 	case from.before != nil:
 		b := from.before
 		r.First, r.Parent, r.Seq = b.First, b.Parent, b.Seq
@@ -265,7 +272,7 @@ func (x *execution) newRun(o *runop.Start, values map[string]attr.Value, from or
 			return nil, err
 		}
 		d.Parent, d.Root, d.Scheduled = before.Parent, before.Root, before.Scheduled
-		d.Lineage = before.Lineage
+		d.Lineage, d.Ancestors = before.Lineage, before.Ancestors
 		data.Text("continues", strconv.AppendUint(nil, b.Number, 10))
 		if len(from.signals) > 0 {
 			data.JSON("signals", runop.SignalList(from.signals))

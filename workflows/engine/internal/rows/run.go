@@ -36,6 +36,7 @@ const (
 	lineageVersion   = 6
 	graceVersion     = 7
 	overdueVersion   = 8
+	ancestorsVersion = 9
 )
 
 // ErrCorrupt is the error for a row that cannot be decoded or that breaks an invariant.

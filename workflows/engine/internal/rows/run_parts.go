@@ -13,7 +13,8 @@ import (
 //	version | uvarint timeout | texts: memo, note, parent | from version 2 on uvarint root |
 //	from version 3 on uvarint scheduled | from version 4 on uvarint priority |
 //	from version 5 on texts: pausedBy, canceledBy | from version 6 on lineage |
-//	from version 7 on uvarint grace period | in version 8 text grace epoch, uvarint overdue since | attributes
+//	from version 7 on uvarint grace period | from version 8 on text grace epoch, uvarint overdue since |
+//	in version 9 text ancestors, one on each line | attributes
 type Details struct {
 	Timeout    int64
 	Memo       []byte         // the user's JSON that is shown with the run
@@ -32,12 +33,16 @@ type Details struct {
 	GraceEpoch  []byte // the cluster's epoch when the grace period last began, or empty if it has yet to begin
 	// OverdueSince is when the run exceeded its timeout. It has a meaning only in a run with MarkOverdue.
 	OverdueSince int64
+	// Ancestors is set by SetAncestors, unless Parent says all.
+	Ancestors []byte
 }
 
 // Append appends the encoded row to dst.
 func (d *Details) Append(dst []byte) []byte {
 	layout := byte(Version)
 	switch {
+	case len(d.Ancestors) > 0:
+		layout = ancestorsVersion
 	case len(d.GraceEpoch) > 0 || d.OverdueSince != 0:
 		layout = overdueVersion
 	case d.GracePeriod != 0:
@@ -75,8 +80,11 @@ func (d *Details) Append(dst []byte) []byte {
 	if layout >= graceVersion {
 		dst = binary.AppendUvarint(dst, uint64(d.GracePeriod))
 	}
-	if layout == overdueVersion {
+	if layout >= overdueVersion {
 		dst = binary.AppendUvarint(wire.AppendText(dst, d.GraceEpoch), uint64(d.OverdueSince))
+	}
+	if layout == ancestorsVersion {
+		dst = wire.AppendText(dst, d.Ancestors)
 	}
 	return AppendValues(dst, d.Attributes)
 }
@@ -95,7 +103,7 @@ func ParseDetails(row []byte) (Details, error) {
 		d.Root = event.Position(b.Uvarint())
 	case scheduledVersion:
 		d.Root, d.Scheduled = event.Position(b.Uvarint()), int64(b.Uvarint())
-	case rankedVersion, actorsVersion, lineageVersion, graceVersion, overdueVersion:
+	case rankedVersion, actorsVersion, lineageVersion, graceVersion, overdueVersion, ancestorsVersion:
 		d.Root, d.Scheduled, d.Priority = event.Position(b.Uvarint()), int64(b.Uvarint()), b.Uvarint()
 	default:
 		b.Fail()
@@ -109,8 +117,11 @@ func ParseDetails(row []byte) (Details, error) {
 	if layout >= graceVersion {
 		d.GracePeriod = int64(b.Uvarint())
 	}
-	if layout == overdueVersion {
+	if layout >= overdueVersion {
 		d.GraceEpoch, d.OverdueSince = b.Text(), int64(b.Uvarint())
+	}
+	if layout == ancestorsVersion {
+		d.Ancestors = b.Text()
 	}
 	d.Attributes = readValues(&b)
 	return d, b.Done(ErrCorrupt, "details of a run")
