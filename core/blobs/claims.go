@@ -1,13 +1,10 @@
 package blobs
 
 import (
-	"context"
 	"encoding/binary"
 	"strings"
 
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/internal/format/blob"
-	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/store"
 )
@@ -56,15 +53,6 @@ func firstClaim(t table, e *entry) (Claim, error) {
 		return Claim{}, err
 	}
 	return claims[0], err
-}
-
-// Release removes a run's claim to a blob, and deletes the blob with its last claim.
-func (s Store) Release(ctx context.Context, id string, origin uint64) error {
-	name, sha256, err := blob.Split(id)
-	if err != nil {
-		return err
-	}
-	return s.propose(ctx, s.Node.Propose, ops.DeleteBlob, &op{Name: name, SHA256: sha256, origin: origin})
 }
 
 // deleteOrRelease applies Store.Delete and Store.Release.

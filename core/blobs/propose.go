@@ -98,6 +98,15 @@ func (s Store) Delete(ctx context.Context, id string) error {
 	return s.propose(ctx, s.Node.Propose, ops.DeleteBlob, &op{Name: name, SHA256: sha256})
 }
 
+// Release removes a run's claim to a blob, and deletes the blob with its last claim.
+func (s Store) Release(ctx context.Context, id string, origin uint64) error {
+	name, sha256, err := blob.Split(id)
+	if err != nil {
+		return err
+	}
+	return s.propose(ctx, s.Node.Propose, ops.DeleteBlob, &op{Name: name, SHA256: sha256, origin: origin})
+}
+
 // SetQuota sets the quota, in bytes.
 func (s Store) SetQuota(ctx context.Context, bytes int64) error {
 	if bytes < 1 {
