@@ -18,7 +18,8 @@ func (d *Details) SetAncestors(parent *Run, parents *Details) {
 	var list []byte
 	count := 1
 	for id, origin := range parents.EachAncestor {
-		if count++; count <= maxAncestors {
+		count++
+		if count <= maxAncestors {
 			list = fmt.Appendf(list, "%s/%d\n", id, origin) // no id has a control character
 		}
 	}
