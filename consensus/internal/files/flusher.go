@@ -1,6 +1,7 @@
 package files
 
 import (
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -44,14 +45,15 @@ const (
 // and the journal. It sleeps while no entries are applied.
 func (f *Files) FlushLoop() {
 	defer f.Tasks.Done()
-	ticker := time.NewTicker(f.Config.FlushInterval)
-	defer ticker.Stop()
+	turn := time.NewTimer(f.untilTurn())
+	defer turn.Stop()
 	var last time.Time
 	var lastIndex uint64 // at the last tick
 	for {
 		due := true
 		select {
-		case <-ticker.C:
+		case <-turn.C:
+			turn.Reset(f.untilTurn())
 			index, _ := f.Progress.Get()
 			due = !f.shouldPostponeFlush(time.Since(last), index-lastIndex)
 			lastIndex = index
@@ -70,9 +72,27 @@ func (f *Files) FlushLoop() {
 			return
 		}
 		if due && !more && f.awaitApplied(applied) {
-			ticker.Reset(f.Config.FlushInterval)
+			turn.Reset(f.untilTurn())
 		}
 	}
+}
+
+// untilTurn returns the time until this node's next flush.
+func (f *Files) untilTurn() time.Duration {
+	var servers []raft.Server
+	if r := f.Raft.Load(); r != nil {
+		servers = r.GetConfiguration().Configuration().Servers
+	}
+	rank := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == f.ServerID })
+	return untilTurnOf(max(rank, 0), max(len(servers), 1), f.Config.FlushInterval, time.Now())
+}
+
+// untilTurnOf spreads the flushes of the members evenly over the interval, by their clocks. A flush delays the syncs of
+// the Raft log on its disk, so commits would wait longer if the members flushed at the same moment.
+func untilTurnOf(rank, members int, interval time.Duration, now time.Time) time.Duration {
+	offset := interval / time.Duration(members) * time.Duration(rank)
+	// The nearest turn would not do, because a timer may fire just before it.
+	return now.Add(interval/4 - offset).Truncate(interval).Add(interval + offset).Sub(now)
 }
 
 // shouldPostponeFlush reports whether the next flush should wait for more changes, since large batches are cheaper to
