@@ -52,6 +52,7 @@
 //
 // Large batches use the disk's full bandwidth, and zeros would double the bytes written. So after large batches, the
 // next segment is only allocated. If small batches follow, zeros are written just ahead of them (zero_ahead.go).
+// A segment that large batches have filled is dropped from the page cache.
 // A log's first segment is also only allocated, so that a new node or a restore does not wait for 32 MiB of zeros.
 //
 // # Concurrency

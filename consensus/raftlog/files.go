@@ -171,7 +171,11 @@ func (f *segmentFile) Sync() error {
 	if err := f.unsynced.settle(); err != nil {
 		return err
 	}
-	return f.sync()
+	err := f.sync()
+	if err == nil && f.end.Load() > f.size && f.zeroAhead.isLarge() {
+		dropCache(f.File) // the log is rarely read, and large batches would push the journal out of the page cache
+	}
+	return err
 }
 
 func (f *segmentFile) sync() error {

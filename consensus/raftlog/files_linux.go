@@ -29,3 +29,6 @@ func allocate(f *os.File, size int64) error {
 		}
 	}
 }
+
+// dropCache frees the memory in which the system keeps a synced file. That is only advice, so errors do not matter.
+func dropCache(f *os.File) { _ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) }
