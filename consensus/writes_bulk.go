@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// bulkInFlight is how many bulk writes a node proposes at a time. The disks then sync some chunks of a blob while the
-	// processors copy the next ones, and another commit waits for about 1 MiB at most.
-	bulkInFlight = 4
+	// bulkInFlight is how many bulk writes a node proposes at a time. The disks then sync one chunk of a blob while the
+	// processors copy the next one. More would gain little, and make other commits wait longer.
+	bulkInFlight = 2
 	// flushPoll is how often a bulk write looks whether the disk has caught up.
 	flushPoll = 10 * time.Millisecond
 )
