@@ -139,7 +139,7 @@ func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs f
 	}
 	v := l.Node.View()
 	found, err := Find(v, &e.Scope)
-	unfound, last := e.Unreached, v.Mark.Last
+	unfound := e.Unreached
 	if err == nil && p.rounds == 0 && found.Counts.OpenRuns == 0 {
 		unfound, err = e.Unfound(v, unfound)
 	}
@@ -155,7 +155,9 @@ func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs f
 		if err := (deleter{l.Node, found}).purgeLateOutput(ctx, e.Started); err != nil {
 			return err
 		}
-		e.Phase, e.Position, e.Blocked = PhaseDisks, last, ""
+		v = l.Node.View() // an erasure of the disks counts only if it began after that purge
+		e.Phase, e.Position, e.Blocked = PhaseDisks, v.Mark.Last, ""
+		v.Close()
 		return e.save(ctx, l.Node)
 	}
 	if err := e.checkOpenRuns(found); err != nil {

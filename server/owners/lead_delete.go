@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/blobs"
@@ -189,7 +190,7 @@ func (d deleter) deleteNewestFirst(ctx context.Context, chosen func(engine.Run) 
 // purgeLateOutput purges the output that steps have written since the erasure began, for runs whose history is gone.
 func (d deleter) purgeLateOutput(ctx context.Context, began int64) error {
 	v := d.node.View()
-	from, err := v.Journal().Since(began)
+	from, err := v.Journal().Since(began - int64(time.Minute)) // another node's clock has given that time
 	var late []event.Position
 	if err == nil {
 		late, err = engine.LateOutput(v, from)

@@ -40,10 +40,22 @@ func OriginOfName(tx *core.Tx, name string) (origin uint64, ancestors []string, 
 	if err != nil {
 		return 0, nil, err
 	}
-	for id := range d.EachAncestor {
-		if !strings.HasPrefix(name, id+"/") {
-			ancestors = append(ancestors, id)
+	origin = rows.Origin(r, &d)
+	// A run from before feature.Owners names only its parent, so the search goes on there.
+	for range rows.MaxAncestors {
+		var parent uint64
+		for id, number := range d.EachAncestor {
+			parent = number
+			if !strings.HasPrefix(name, id+"/") {
+				ancestors = append(ancestors, id)
+			}
+		}
+		if parent == 0 || len(d.Ancestors) > 0 {
+			break
+		}
+		if d, err = rows.ReadDetails(tx, parent); err != nil {
+			return 0, nil, err
 		}
 	}
-	return rows.Origin(r, &d), ancestors, nil
+	return origin, ancestors, nil
 }

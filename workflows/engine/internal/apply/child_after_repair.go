@@ -226,6 +226,9 @@ func adopt(tx *core.Tx, parent *rows.Run, seq uint64, child *rows.Run, onClose u
 	if err != nil {
 		return err
 	}
+	if tx.Feature() >= feature.Owners && len(d.Ancestors) == 0 {
+		d.Ancestors = d.Parent // which has the origin, unlike the new parent's name
+	}
 	d.Parent = []byte(parent.Name())
 	tx.Put(rows.NumberKey(rows.KindDetails, child.Number), d.Append(nil))
 	child.Parent, child.Seq, child.Dirty = parent.Number, seq, true

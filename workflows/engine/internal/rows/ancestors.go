@@ -7,8 +7,8 @@ import (
 	"strconv"
 )
 
-// maxAncestors bounds the size of Details.Ancestors. A deeper run records its parent and the highest ancestors.
-const maxAncestors = 16
+// MaxAncestors bounds the size of Details.Ancestors. A deeper run records its parent and the highest ancestors.
+const MaxAncestors = 16
 
 // Origin returns the number of the run that began a run's work, before any continue-as-new, retry or reset.
 func Origin(r *Run, d *Details) uint64 { return cmp.Or(d.Lineage.Original, r.First, r.Number) }
@@ -19,7 +19,7 @@ func (d *Details) SetAncestors(parent *Run, parents *Details) {
 	count := 1
 	for id, origin := range parents.EachAncestor {
 		count++
-		if count <= maxAncestors {
+		if count <= MaxAncestors {
 			list = fmt.Appendf(list, "%s/%d\n", id, origin) // no id has a control character
 		}
 	}
