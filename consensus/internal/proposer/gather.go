@@ -7,7 +7,11 @@ import "time"
 //
 // So if at least crowdedCommits commits are under way when an entry ends, the next entry waits for gatheredPercent of
 // their number. It waits no longer than the last entry took, and no longer than maxGathering.
+//
+// Independent callers do not come back, and a wait only delays them. So after a wait has run out of time, the next
+// restEntries entries do not wait.
 const (
+	restEntries     = 16
 	gatheredPercent = 90
 	maxGathering    = 4 * time.Millisecond
 )
@@ -18,10 +22,15 @@ type gathering struct {
 	timer     *time.Timer // ends the wait
 	announce  func(bool)  // see New
 	announced bool
+	rest      int // the number of entries that must end before the next wait
 }
 
 // gatherLocked is called when an entry has ended, while its commits still count as in flight.
 func (p *Proposer) gatherLocked(entryTime time.Duration) {
+	if p.gathering.rest > 0 {
+		p.gathering.rest--
+		return
+	}
 	load := p.flying + len(p.queue)
 	if load < crowdedCommits || p.term == 0 || p.isDistant() {
 		return
@@ -33,6 +42,9 @@ func (p *Proposer) gatherLocked(entryTime time.Duration) {
 func (p *Proposer) endGathering() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if len(p.queue) < p.gathering.expected {
+		p.gathering.rest = restEntries
+	}
 	p.stopGatheringLocked()
 	p.wakeIfDueLocked()
 }

@@ -95,6 +95,18 @@ func TestAnEntryWaitsForTheCallersOfACrowdedOne(t *testing.T) {
 			time.Sleep(time.Millisecond)
 			l.expect(0, false)
 		},
+		"but not for a while after it has waited in vain": func(t *testing.T) {
+			l := afterAnEntry(t, 40, time.Millisecond)
+			time.Sleep(time.Millisecond)
+			for range restEntries + 1 {
+				l.expect(0, false) // no wait is announced
+				l.enqueue(40, 10)
+				next := <-l.raft.entries
+				time.Sleep(time.Millisecond)
+				next.err <- nil
+			}
+			l.expect(0, true)
+		},
 		"and the leadership ends": func(t *testing.T) {
 			l := afterAnEntry(t, 40, time.Millisecond)
 			l.enqueue(1, 10)
