@@ -66,7 +66,7 @@ If a restore is interrupted, no node can start on the directory. Empty it and re
 again.`,
 		Example: `  edri restore monday.edri sunday.edri --data-dir /var/lib/edri --node-id n1 --raft-advertise 10.0.0.1:7421
   edri restore --archive /mnt/backup --at 2026-12-18T14:31:00Z --data-dir /var/lib/edri --node-id n1 --raft-advertise 10.0.0.1:7421
-  edri-server run --node-id n1 --data-dir /var/lib/edri --peers n1=10.0.0.1:7421 --raft-listen 10.0.0.1:7421 --insecure`,
+  edri-server run --node-id n1 --data-dir /var/lib/edri --peers n1=10.0.0.1:7421,n2=10.0.0.2:7421,n3=10.0.0.3:7421 --raft-listen 10.0.0.1:7421 --insecure`,
 		Args: cobra.ArbitraryArgs,
 	}
 	cmd.RunE = a.Action(func(ctx context.Context, args []string) error {
