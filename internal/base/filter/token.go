@@ -123,7 +123,7 @@ func (l *lexer) quoted() (string, error) {
 		if l.rest[i] == '\\' && i+1 < len(l.rest) {
 			if strings.IndexByte(`\"'`, l.rest[i+1]) < 0 {
 				l.take(i)
-				return "", l.here().Errorf(`behind \ stands neither \ nor a quotation mark`)
+				return "", l.here().Errorf(`only \ or a quotation mark may follow a \; write any other character as it is`)
 			}
 			i++
 		}

@@ -46,7 +46,7 @@ func TestParseFilter(t *testing.T) {
 		{`started = "yesterday"`, "column 11: yesterday is no value"},
 		{`started = "9999-01-01"`, "column 11: 9999-01-01 is no value"},
 		{`type = "a`, "column 8: the text that begins here does not end"},
-		{`type = "a\n"`, `column 10: behind \ stands neither \ nor a quotation mark`},
+		{`type = "a\n"`, `column 10: only \ or a quotation mark may follow a \; write any other character as it is`},
 		{`type = "a\`, "column 8: the text that begins here does not end"},
 		{`type in "a"`, `column 9: "a" stands where ( is expected`},
 		{`type in ("a"`, "column 13: ends where ) is expected"},
