@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"testing"
@@ -19,7 +20,7 @@ func (p *plant) detailsRowOf(id string) rows.Details {
 	if err != nil {
 		p.Fatalf("read the details of %s: %v", id, err)
 	}
-	d, err := rows.ParseDetails(row)
+	d, err := rows.ParseDetails(bytes.Clone(row)) // the row is valid only while the view is open
 	if err != nil {
 		p.Fatalf("parse the details of %s: %v", id, err)
 	}
