@@ -21,6 +21,9 @@ const slowTest = time.Minute
 // logLine matches the first line of a test's message, and captures its text.
 var logLine = regexp.MustCompile(`(?m)^ {4}\S+\.go:\d+: (.*)$`)
 
+// scriptFailure matches the line with which a test script fails. It stands in the middle of one long message.
+var scriptFailure = regexp.MustCompile(`(?m)^ +FAIL: (\S+\.txtar:.*)$`)
+
 // event is a line of go test -json.
 type event struct {
 	Action  string
@@ -114,6 +117,9 @@ func (r *report) endTest(name string, e event) {
 		} else if e.Action == "fail" && r.causes[name] == "" {
 			r.causes[name] = lastMessage
 		}
+	}
+	if match := scriptFailure.FindStringSubmatch(output); match != nil && e.Action == "fail" {
+		r.causes[name] = match[1]
 	}
 	if e.Action == "skip" {
 		r.skips[lastMessage] = append(r.skips[lastMessage], name)

@@ -27,6 +27,7 @@ func TestEveryOutcomeOfGoTestIsReported(t *testing.T) {
 			import "testing"
 			func TestPasses(t *testing.T) { t.Log("chatter"); t.Log("left out: a chapter needs jq") }
 			func TestFails(t *testing.T) { t.Run("part", func(t *testing.T) { t.Error("got 1, want 2") }) }
+			func TestScript(t *testing.T) { t.Error("WORK=$WORK\n> stdout x\nFAIL: a.txtar:7: no match\n[background] edri") }
 			func TestSlow(t *testing.T) { t.Skip("slow: run make test-all") }
 			func TestRecords(t *testing.T) { t.Skip("nothing to check: a recorder") }
 			func TestLacks(t *testing.T) { t.Log("chatter"); t.Skip("needs DuckDB: run make outside\ndetails") }`)},
@@ -52,12 +53,14 @@ Failed:
   m/broken
   m/crash
   m/mixed TestFails
+  m/mixed TestScript
 
 First messages:
   m/mixed TestFails/part: got 1, want 2
+  m/mixed TestScript: a.txtar:7: no match
 
 Time: 0s
-1 passed, 3 failed, 3 skipped
+1 passed, 4 failed, 3 skipped
 `
 	for _, want := range []string{"undefined: misspelt", "panic: in a goroutine", "got 1, want 2", summary} {
 		if !strings.Contains(out.String(), want) {
