@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/client"
 )
 
-// followConfig follows the advice of docs/guides/keys-watch.md.
+// followConfig follows the advice of docs/guides/keys.md.
 func followConfig(ctx context.Context, bucket *client.Bucket, use func([]client.KeyEntry)) error {
 	page, err := bucket.Page(ctx, "config/", "", 0, client.KeyReadOptions{}) // up to 1,000 keys; see page.More
 	if err != nil {

@@ -88,7 +88,7 @@ func TestRacingStreamChecksAreLinearizable(t *testing.T) {
 	}
 }
 
-// The rule of docs/guides/events/rules-across-streams.md: decisions conflict only if they share a tag.
+// The rule of docs/guides/events/decide-in-handlers.md: decisions conflict only if they share a tag.
 func TestAKeyForEachTagGuardsARuleAcrossStreams(t *testing.T) {
 	t.Parallel()
 	c, ctx := withKeys(t)

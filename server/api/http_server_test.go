@@ -65,7 +65,7 @@ func TestAPeerThatIsGoneWithoutAWordIsNoticed(t *testing.T) {
 			t.Fatal(err)
 		}
 		<-ended
-		if after := time.Since(began); after > 11*time.Second { // docs/reference/delivery/attempts.md says 10 s
+		if after := time.Since(began); after > 11*time.Second { // docs/reference/delivery/subscriptions.md says 10 s
 			t.Errorf("the stream ended after %v", after)
 		}
 		_ = ours.Close()

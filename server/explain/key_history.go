@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/base/nobucket"
 )
 
-// The events of a bucket's stream. docs/guides/keys-watch.md describes them.
+// The events of a bucket's stream. docs/guides/keys.md describes them.
 const (
 	keySource     = "/edri/kv"
 	keyPut        = "edri.kv.put"

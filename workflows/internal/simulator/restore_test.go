@@ -47,7 +47,7 @@ func (w *world) unrecordedCalls() []call {
 	return w.bank.callsWhere(func(c call) bool { return !recorded[c.id] })
 }
 
-// excuseLostWork applies the limits that docs/reference/effect-ids.md states. A call that the backup has recorded keeps its id.
+// excuseLostWork applies the limits that docs/reference/delivery/events.md states. A call that the backup has recorded keeps its id.
 func (w *world) excuseLostWork(b backup) {
 	for _, c := range w.bank.callsWhere(func(c call) bool { return w.isStrict() && c.at.After(b.at) }) {
 		if r := w.lastRun(c.work.flow()); r == nil || !r.hasResult(c.work) {
