@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// The code of docs/go/signals.md and docs/go/middleware.md.
+// The code of docs/go/signals.md and docs/go/worker.md.
 
 var Edited = workflows.NewSignal[string]("edited")
 

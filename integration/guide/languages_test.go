@@ -8,8 +8,8 @@ import (
 
 // ownTopics are the pages that only one language has. The index lists them after the shared topics.
 var ownTopics = map[string][]string{
-	"Python":     {"web-service.md", "guards.md", "tunnels.md"},
-	"TypeScript": {"typed-events.md", "guards.md", "tunnels.md", "runtimes.md"},
+	"Python":     {"web-service.md"},
+	"TypeScript": {"typed-events.md"},
 }
 
 // Go's pages are the shared topics. TestTheIndexListsEveryPageOnce makes sure that the index has all pages of a folder.
