@@ -36,7 +36,6 @@ func TestTheGuidesListEveryOptionOfWorkflowsAndSteps(t *testing.T) {
 		{"typescript/quickstart.md", "option of a workflow", "sdk/typescript/src/types/workflow-options.ts", "WorkflowOptions", tsInterface},
 		{"typescript/quickstart.md", "option of a step", "sdk/typescript/src/types/step-options.ts", "StepOptions", tsInterface},
 		{"typescript/quickstart.md", "option of a step", "sdk/typescript/src/types/step-options.ts", "StepDefinition", tsInterface},
-		{"reference/sdk/calls.md", "option of `start`", "sdk/python/edri/_internal/client/runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
 	} {
 		text, err := Text("../../docs/" + c.page)
 		if err != nil {

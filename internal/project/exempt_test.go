@@ -8,7 +8,7 @@ import (
 )
 
 // maxExemptLines bounds the lines of all files that the linters skip. Lower it when they shrink. Never raise it.
-const maxExemptLines = 4863
+const maxExemptLines = 4803
 
 func TestUnlintedFilesDoNotGrow(t *testing.T) {
 	t.Parallel()

@@ -154,7 +154,7 @@ class Client:
     queues = _call(Calls.queues)
 
     def wait(self, run: Run[Result] | str, *, timeout: Seconds | None = None) -> Result:
-        """Returns the result of a run, or raises RunFailed. After TimeoutError the run goes on."""
+        """Returns the result of a run, or raises RunFailed. After the timeout it raises TimeoutError, and the run goes on."""
         return finish(self._calls.wait(run, timeout=timeout))  # _call would lose the type of the result
 
     def consume(
@@ -184,5 +184,5 @@ class Client:
         return Tunnel(self._transport, opening(event, self._source, stream, kept, timeout), key, 0, on_restart)
 
     def attach_tunnel(self, key: str, *, after: int = 0, on_restart: Callable[[int], object] | None = None) -> Tunnel:
-        """Takes the place of a tunnel's caller, and leaves out the handler's messages up to the number after."""
+        """Takes the place of a tunnel's caller, and leaves out the handler's messages up to the number after. See AsyncClient.attach_tunnel."""
         return Tunnel(self._transport, {}, key, after, on_restart)

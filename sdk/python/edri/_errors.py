@@ -8,7 +8,10 @@ from ._internal.checks.rules import convert, integer, text
 
 
 class Error(Exception):
-    """A call failed. If it was a commit, it had no effect and never will."""
+    """A call failed. If it was a commit, it had no effect and never will.
+
+    If code is "check_failed", violations has the error of each failed operation.
+    """
 
     position = 0
     """For "id_conflict", and for "exists" of an idempotency key or a duplicate: where the first event is."""
@@ -43,7 +46,10 @@ class OutcomeUnknown(Exception):
 
 
 class Problem(Exception):
-    """A negative answer to a request (RFC 9457). A handler raises it, and so does the caller's call."""
+    """A negative answer to a request (RFC 9457). A handler raises it, and so does the caller's call.
+
+    status is an HTTP status. detail explains this occurrence, and type is a URI for the kind of problem.
+    """
 
     def __init__(self, status: int, title: str, detail: str = "", type: str = "about:blank") -> None:
         status = status if isinstance(status, int) else convert(integer, status, "status of Problem")
@@ -56,7 +62,7 @@ class Problem(Exception):
 
 
 class RunFailed(Exception):
-    """A run ended without a result."""
+    """A run ended without a result. type, message and details are those of the run's error."""
 
     def __init__(self, status: str, type: str, message: str, details: Any = None) -> None:
         super().__init__(status, type, message, details)
@@ -72,6 +78,7 @@ class Failure(Exception):
     """The error of a step, a child or a request. If a workflow raises it, the run fails.
 
     type names the kind of error, for callers and for RetryPolicy. A final failure is not retried.
+    message describes the error, and details is a JSON value with more information.
     """
 
     def __init__(self, type: str, message: str = "", details: Any = None, final: bool = False) -> None:

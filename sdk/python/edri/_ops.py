@@ -41,7 +41,7 @@ class Append:
 @checked
 @dataclass(frozen=True)
 class Put:
-    """Sets a key. expected is the revision that the key must have; 0 for a new key."""
+    """Sets a key in a bucket. expected is the revision that the key must have; 0 for a new key."""
 
     key: str
     value: Any
@@ -55,7 +55,7 @@ class Put:
 @checked
 @dataclass(frozen=True)
 class Delete:
-    """Deletes a key. A missing key is an error only if a revision is expected."""
+    """Deletes a key from a bucket. A missing key is an error only if a revision is expected."""
 
     key: str
     bucket: str = "default"
@@ -65,7 +65,7 @@ class Delete:
 @checked
 @dataclass(frozen=True)
 class Check:
-    """Fails the commit unless a key has this revision; 0 for a key that must not exist."""
+    """Fails the commit unless a key in a bucket has this revision; 0 for a key that must not exist."""
 
     key: str
     expected: int
@@ -84,7 +84,7 @@ class CheckStream:
 @checked
 @dataclass(frozen=True)
 class Signal:
-    """Sends a signal to a run, or to the last run with an id."""
+    """Sends a signal to a run, or to the last run with an id. The input is sent as JSON."""
 
     run: Run | str
     name: str
@@ -94,7 +94,7 @@ class Signal:
 @checked
 @dataclass(frozen=True)
 class Cancel:
-    """Asks a run to clean up and end."""
+    """Asks a run to clean up and end. edri records the reason with the run."""
 
     run: Run | str
     reason: str = ""
@@ -103,7 +103,7 @@ class Cancel:
 @checked
 @dataclass(frozen=True)
 class Terminate:
-    """Ends a run at once, without its code."""
+    """Ends a run at once, without its code. edri records the reason with the run."""
 
     run: Run | str
     reason: str = ""
@@ -115,6 +115,7 @@ class Respond:
     """Answers the request that a handler was given. The default type is the request's, plus ".response".
 
     A gateway sends the status, the headers and the cookies (values of Set-Cookie) with its answer.
+    content_type is the media type of the data.
     """
 
     data: Any = None

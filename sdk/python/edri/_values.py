@@ -113,7 +113,7 @@ class Entry:
 @checked
 @dataclass(frozen=True)
 class Run(Generic[Result]):
-    """Names a run of a workflow. Number 0 means the last run with this id."""
+    """Names a run of a workflow. Runs with the same id differ in their number, and 0 means the last of them."""
 
     id: str
     number: int = 0

@@ -1,18 +1,12 @@
-"""Every public call and option has a docstring. For a file that the linters skip, the manual may explain it instead."""
+"""Every public call and option has a docstring."""
 
 import inspect
 import re
 import unittest
-from pathlib import Path
 
 import edri
 import edri.flow
 import edri.testing
-
-CHECKOUT = Path(__file__).resolve().parents[3]
-EXEMPT = (CHECKOUT / ".ci/lint/exempt.txt").read_text().splitlines()
-PAGES = (CHECKOUT / "docs/reference/sdk").glob("calls*.md")
-SECTIONS = [section for page in PAGES for section in re.split(r"(?m)^#+ ", page.read_text())]
 
 
 def is_ours(value):
@@ -58,8 +52,6 @@ def explanation(call, calls):
     text = docstring(call, calls)
     if inspect.isclass(call) and options(call):
         text += "".join(re.findall(r'(?m)^   ( \w+): .*\n    """', inspect.getsource(call)))  # fields with a docstring
-    if f"sdk/python/{call.__module__.replace('.', '/')}.py" in EXEMPT:
-        text += "".join(section for section in SECTIONS if f"`{call.__name__}`" in section.partition("\n")[0])
     return text
 
 

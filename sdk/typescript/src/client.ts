@@ -238,10 +238,12 @@ export class Client {
     await setSchedule(this.#sessions, this.#transport, name, before, schedule, this.#source);
   }
 
+  /** Stops a schedule from firing. The note tells operators why. */
   async pauseSchedule(name: string, note = ""): Promise<void> {
     await this.#sessions.commit([{ pauseSchedule: { name, note, paused: true } }]);
   }
 
+  /** Lets a paused schedule go on with the times after now. */
   async resumeSchedule(name: string): Promise<void> {
     await this.#sessions.commit([{ pauseSchedule: { name } }]);
   }
@@ -256,7 +258,10 @@ export class Client {
     return existed(this.#sessions.commit([{ deleteSchedule: { name } }]));
   }
 
-  /** Replaces a set of event types in the cluster. A change that refuses earlier events needs a breakReason. */
+  /**
+   * Replaces a set of event types in the cluster. A change that refuses earlier events needs a `breakReason`.
+   * `closed` lists the prefixes under which unregistered types are refused.
+   */
   async applyTypes(
     set: string,
     types: readonly definitions.Defined[],
@@ -283,6 +288,7 @@ export class Client {
   /**
    * Waits until a subscription has handled all events up to a position, by default the last.
    * Returns the positions of the dead letters among them, of the events that these hold back, and of any lost events.
+   * Each list has at most 100 positions. The `signal` aborts the wait.
    */
   waitHandled(
     name: string,
@@ -304,6 +310,7 @@ export class Client {
   /**
    * Sends a request and returns its response. Throws Problem for a negative answer.
    * Throws an error named TimeoutError if nobody answered in time. A handler may still act on the request.
+   * A requestType sets the event's `response`, which is the schema of the answer.
    */
   call<T = unknown>(
     event: NewEvent & { response?: definitions.Schema<unknown, T> },
@@ -320,7 +327,7 @@ export class Client {
     return readUpload(this.#transport, delivery, file);
   }
 
-  /** Opens a tunnel with its opening event. Close the tunnel when you are done. */
+  /** Opens a tunnel with its opening event. A tunnelType sets the schemas in `messages`. Close the tunnel when you are done. */
   async openTunnel<In = unknown, Out = unknown>(
     event: NewEvent & { messages?: definitions.Messages<In, Out> },
     options: TunnelOptions = {},
@@ -386,7 +393,7 @@ export class Client {
     await this.#execute({ op: "terminate", run, reason });
   }
 
-  /** Returns the result of a run, or throws RunFailed. If the signal aborts the wait, the run goes on. */
+  /** Returns the result of a run, or throws RunFailed. If the `signal` aborts the wait, the run goes on. */
   wait<T = unknown>(
     run: Run<T> | Omit<Run, "~result"> | string,
     { signal }: { signal?: AbortSignal } = {},
@@ -433,7 +440,7 @@ export class Client {
     return this.#repairs.retry(run, options);
   }
 
-  /** Ends the backoff of a run's failed steps, or of the step with this number. */
+  /** Ends the backoff of a run's failed steps, or of the step with the number `seq`. */
   async retryNow(run: Run | string, { seq }: { seq?: number } = {}): Promise<void> {
     await this.#sessions.commit([{ retryStep: { ...wire.encodeRun(run), seq } }]);
   }
@@ -443,12 +450,12 @@ export class Client {
     return this.#repairs.reset(run, options);
   }
 
-  /** Tells what retry would repeat, or throws its error. It changes nothing. */
+  /** Tells what retry would repeat, and why it would be refused. It changes nothing. */
   previewRetry(run: Run | string, options: RetryOptions = {}): Promise<RepairPreview> {
     return this.#repairs.previewRetry(run, options);
   }
 
-  /** Tells what reset would repeat, or throws its error. It changes nothing. */
+  /** Tells what reset would repeat, and why it would be refused. It changes nothing. */
   previewReset(run: Run | string, options: ResetOptions): Promise<RepairPreview> {
     return this.#repairs.previewReset(run, options);
   }
@@ -468,12 +475,13 @@ export class Client {
     return existed(this.#sessions.commit([{ deleteQueue: { name } }]));
   }
 
-  /** Returns a queue with its busiest keys or with one key, or undefined if it is unknown. */
+  /** Returns a queue with its busiest keys or with one `key`, or undefined if it is unknown. */
   async describeQueue(name: string, { key }: { key?: string } = {}): Promise<QueueState | undefined> {
     const found = await this.#find("Queues/Get", { name, key });
     return found && decodeQueue(found);
   }
 
+  /** Returns all queues, without their keys. */
   async queues(): Promise<QueueState[]> {
     return ((await this.#transport.call("Queues/List", {})).queues ?? []).map(decodeQueue);
   }

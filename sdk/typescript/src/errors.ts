@@ -74,6 +74,7 @@ export class Failure extends Error {
   /** A step that throws it is not retried. */
   readonly final: boolean;
 
+  /** `details` is a JSON value with more information, and `cause` the error that led to this one. A `final` failure is not retried. */
   constructor(
     readonly type: string,
     message = type,

@@ -1,7 +1,12 @@
-import type { Named, Schema } from "./types/schema.js";
-import type { Filter } from "./types/filter.js";
+import type { Schema } from "./types/schema.js";
+import type { StartOptions } from "./types/start-options.js";
 
+export type { BucketOptions } from "./types/bucket-options.js";
 export type { Certificates, ClientOptions } from "./types/client-options.js";
+export type { Filter } from "./types/filter.js";
+export type { Query, ReadQuery } from "./types/query.js";
+export type { StartOptions } from "./types/start-options.js";
+export type { SubscribeOptions, Target } from "./types/subscribe-options.js";
 
 export type Attributes = Record<string, string | number | boolean>;
 
@@ -41,29 +46,6 @@ export interface Appended {
   revision: number;
   /** The event was already stored at this position. Then revision is 0. */
   duplicate: boolean;
-}
-
-/** Selects events. */
-export interface Query {
-  stream?: string;
-  streamPrefix?: string;
-  types?: readonly Named[];
-  typePrefix?: string;
-  subject?: string;
-  source?: string;
-  /** The attribute correlationid. */
-  correlation?: string;
-  /** A condition on data and attributes, such as `data.total > 100`. See docs/guides/events/history.md. */
-  where?: string;
-  /** The lowest position to read. A reverse read begins at the newest event, and ends at this position. */
-  start?: number;
-  /** Aborts the iteration, which then throws the signal's reason. */
-  signal?: AbortSignal;
-}
-
-export interface ReadQuery extends Query {
-  reverse?: boolean;
-  limit?: number;
 }
 
 /** A part of a read, perhaps without events. Save the cursor once you have handled them. */
@@ -128,6 +110,7 @@ export interface Once {
 }
 
 export interface CallOptions extends Once {
+  /** The stream that stores the request. By default the event's subject, or else its source. */
   stream?: string;
   /** Default: 30,000. */
   timeoutMs?: number;
@@ -135,6 +118,7 @@ export interface CallOptions extends Once {
 
 /** When a delayed event is appended. Give one of both. */
 export interface Due {
+  /** The time at which the cluster appends the event. */
   at?: Date;
   /** Counts by this machine's clock. */
   delayMs?: number;
@@ -147,33 +131,9 @@ export interface Later {
   at: Date;
 }
 
-/** docs/reference/sdk/calls-runs.md has the meaning of these options. */
-export interface StartOptions {
-  /** By default a new one. */
-  id?: string;
-  /** By default the version of new runs. */
-  version?: number;
-  /** Whether the id of an ended run may be used again. Default: "always". */
-  reuse?: "always" | "if_failed" | "never";
-  /** What happens if a run with the id is under way. Default: "fail". */
-  conflict?: "fail" | "use" | "terminate";
-  delayMs?: number;
-  timeoutMs?: number;
-  attributes?: Record<string, string | number | bigint | boolean | Date>;
-  memo?: unknown;
-  correlation?: string;
-  /** Why the run starts, such as an invoice's number. The same cause, workflow and input give the same effect ids. */
-  cause?: string;
-  /** In queues: from 1, the highest, to 5. Default: 3. */
-  priority?: number;
-  /** The run gets this signal first, also if it is under way already. */
-  signal?: { name: string; input?: unknown };
-  /** If the open run ends without reading `signal`, a new run starts with it. Needs `id` and conflict "use". */
-  passSignal?: boolean;
-}
-
 export interface Start extends StartOptions {
   workflow: string | { name: string };
+  /** The workflow's argument, which is sent as JSON. */
   input?: unknown;
 }
 
@@ -191,15 +151,6 @@ export interface RunState extends Run {
   memo?: unknown;
 }
 
-/** The limits of a bucket. docs/guides/keys.md has their defaults. */
-export interface BucketOptions {
-  history?: number;
-  ttlMs?: number;
-  maxValueBytes?: number;
-  maxKeys?: number;
-  keepDeletedMs?: number;
-}
-
 export interface WatchOptions extends InBucket {
   /** Only this key, instead of the prefix. */
   key?: string;
@@ -207,6 +158,7 @@ export interface WatchOptions extends InBucket {
   start?: number;
   /** Begins with the keys as they are. A change may then come twice, but none is missed. */
   initial?: boolean;
+  /** Aborts the watch. */
   signal?: AbortSignal;
 }
 
@@ -217,23 +169,39 @@ export type Change<T = unknown> =
 
 /** When a schedule fires, and what it does. Give one of cron, everyMs and at. See docs/guides/schedules.md. */
 export interface Schedule {
+  /** A cron expression with five fields, or six with the seconds first. */
   cron?: string;
+  /** Fires at this interval, which must be at least one second. */
   everyMs?: number;
+  /** Fires once at this time. */
   at?: Date;
+  /** The IANA time zone of the cron expression and the exclusions. Default: UTC. */
   zone?: string;
+  /** Days to skip, such as `2026-12-24` or `2026-12-24/2026-12-31`. */
   excludeDates?: readonly string[];
+  /** Cron expressions for times to skip. */
   excludeCron?: readonly string[];
+  /** Delays each action by up to this duration, to spread out load. */
   jitterMs?: number;
+  /** The schedule does not fire before this time. */
   start?: Date;
+  /** The schedule does not fire after this time. */
   end?: Date;
+  /** The schedule stops after it has fired this many times. 0 means no limit. */
   limit?: number;
   /** Required to change the limit of a schedule that has fired. With in_all, the limit includes the fires so far. */
   limitCounts?: "in_all" | "from_now";
+  /** What to do if the previous run or request has not ended. Default: "skip". */
   overlap?: "skip" | "buffer_one" | "buffer_all" | "cancel_other" | "allow";
+  /** Which missed times still fire after an outage. Default: "last". */
   catchUp?: "none" | "last" | "all";
+  /** If catchUp is "all", only this many of the latest missed times fire. Default: 100. */
   catchUpCap?: number;
+  /** Missed times that are older than this duration do not fire. */
   catchUpWindowMs?: number;
+  /** A description of the schedule for operators. */
   description?: string;
+  /** An operation as in a commit, or a request. */
   action:
     | Extract<Op, { op: "append" | "start" | "put" | "delete" }>
     | { op: "request"; stream?: string; event: NewEvent; timeoutMs?: number };
@@ -241,7 +209,9 @@ export interface Schedule {
 
 /** Tells a gateway how to send a response. */
 export interface Reply {
+  /** The HTTP status. */
   status?: number;
+  /** The HTTP headers. To send text such as CSV, answer with a string and set Content-Type. */
   headers?: Record<string, string>;
   /** Values of the header Set-Cookie. */
   cookies?: readonly string[];
@@ -249,54 +219,6 @@ export interface Reply {
 
 /** A handler may also answer its request. The default type is the request's, plus ".response". */
 export type Effect = Op | { op: "respond"; data?: unknown; type?: string; http?: Reply };
-
-/** The settings of a subscription. docs/guides/delivery/subscription-settings.md has their meaning and defaults. */
-export interface SubscribeOptions {
-  types?: readonly Named[];
-  /** Also selects all types with this beginning. */
-  typePrefix?: string;
-  streamPrefix?: string;
-  /** Applies only to a new subscription. Default: "first". With a target, you must choose a start if matching events are stored. */
-  start?: "first" | "now" | number | Date;
-  orderingKey?: string;
-  ackWaitMs?: number;
-  maxDeliver?: number;
-  backoffMs?: readonly number[];
-  /** If it is left out, a stored target stays. An empty one removes it. */
-  target?: Target;
-  /** Conditions beside the types. This setting and all below stay as they are if they are left out. */
-  filter?: Filter;
-  /** A condition as in a read, without relative times. */
-  where?: string;
-  stream?: string;
-  /** The stored conditions to remove. */
-  remove?: readonly ("filter" | "where" | "stream" | "streamPrefix" | "types")[];
-  maxInFlight?: number;
-  maxPending?: number;
-  priority?: number;
-  onDead?: "continue" | "hold";
-  /** Whether it raises an alarm if retention deletes unhandled events. The default is "alarm". */
-  onLoss?: "alarm" | "allow";
-  deadLetterStream?: string;
-  description?: string;
-  version?: number;
-  maxHoldAgeMs?: number;
-  maxHoldBytes?: number;
-}
-
-export type { Filter };
-
-/** Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/guides/delivery/push.md. */
-export interface Target {
-  push?: string;
-  secret?: string;
-  binary?: boolean;
-  /** The name of a secret with one header on each line. */
-  headers?: string;
-  startWorkflow?: string;
-  signal?: string;
-  runId?: string;
-}
 
 export interface ConsumeOptions {
   /** How many handlers run at a time. Default: 1. */
@@ -309,6 +231,7 @@ export interface ConsumeOptions {
 
 /** An event that a handler is given. */
 export interface Delivery<T = unknown> {
+  /** The subscription that has delivered the event. */
   subscription?: string;
   event: Recorded<T>;
   /** Counts from 1. */

@@ -1,25 +1,17 @@
-// Every public call and option has a comment. For a file that the linters skip, the manual may explain it instead.
+// Every public call and option has a comment.
 // Usage: node test/reference.mjs CHECKOUT
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import process from "node:process";
 import ts from "@typescript/typescript6"; // the last release with a stable compiler API
 
 const checkout = process.argv[2];
-const exempt = readFileSync(join(checkout, ".ci/lint/exempt.txt"), "utf8").split("\n");
-const folder = join(checkout, "docs/reference/sdk");
-const pages = readdirSync(folder).filter((name) => name.startsWith("calls"));
-const sections = pages.flatMap((name) => readFileSync(join(folder, name), "utf8").split(/^#+ /m));
 const entries = ["index.ts", "testing.ts"].map((name) => join(checkout, "sdk/typescript/src", name));
 const program = ts.createProgram(entries, { module: ts.ModuleKind.NodeNext, lib: ["lib.es5.d.ts"], types: [] });
 const checker = program.getTypeChecker();
 const checked = new Set();
 const missing = [];
-
-/** Returns a name as the manual spells it: ackWaitMs is `ack_wait`. */
-const inManual = (name) => "`" + name.replace(/Ms$/, "").replace(/\B[A-Z]/g, (c) => "_" + c.toLowerCase()) + "`";
 
 function isPublic(symbol) {
   const declaration = symbol.declarations?.[0];
@@ -38,10 +30,7 @@ function check(symbol, call) {
   if (around?.jsDoc.some((comment) => comment.getText().includes("`" + symbol.name + "`"))) return true;
   const file = declaration.getSourceFile();
   const path = relative(checkout, file.fileName);
-  const section = sections.filter((text) => text.split("\n")[0].includes(inManual(call))).join("");
-  if (!exempt.includes(path) || !section.includes(inManual(symbol.name))) {
-    missing.push(`${path}:${file.getLineAndCharacterOfPosition(declaration.getStart()).line + 1} ${call} ${symbol.name}`);
-  }
+  missing.push(`${path}:${file.getLineAndCharacterOfPosition(declaration.getStart()).line + 1} ${call} ${symbol.name}`);
   return true;
 }
 
