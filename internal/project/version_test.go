@@ -14,18 +14,18 @@ const inFileNames = `\bedri(?:-bin-\*|-examples)?[-_:]`
 
 // versionCopies has the files that cannot import the version, each with the pattern that precedes its copies.
 var versionCopies = map[string]string{
-	"deploy/compose.yaml":                      inFileNames,
-	"deploy/helm/edri/Chart.yaml":              `^(?:version|appVersion): `,
-	"docs/operate/deploy/compose.md":           inFileNames,
-	"docs/start/install-server.md":             inFileNames,
-	"docs/operate/deploy/kubernetes.md":        inFileNames,
-	"docs/operate/deploy/kubernetes-backup.md": inFileNames,
-	"docs/start/install.md":                    inFileNames,
-	"package.json":                             `^  "version": "`,
-	"sdk/python/edri/_version.py":              `^__version__ = "`,
-	"sdk/python/pyproject.toml":                `^version = "`,
-	"sdk/typescript/package.json":              `^  "version": "`,
-	"sdk/typescript/src/version.ts":            `^export const VERSION: string = "`,
+	"deploy/compose.yaml":                       inFileNames,
+	"deploy/helm/edri/Chart.yaml":               `^(?:version|appVersion): `,
+	"docs/operate/deploy/compose.md":            inFileNames,
+	"docs/start/install-server.md":              inFileNames,
+	"docs/operate/deploy/kubernetes.md":         inFileNames,
+	"docs/operate/deploy/kubernetes-operate.md": inFileNames,
+	"docs/start/install.md":                     inFileNames,
+	"package.json":                              `^  "version": "`,
+	"sdk/python/edri/_version.py":               `^__version__ = "`,
+	"sdk/python/pyproject.toml":                 `^version = "`,
+	"sdk/typescript/package.json":               `^  "version": "`,
+	"sdk/typescript/src/version.ts":             `^export const VERSION: string = "`,
 }
 
 func TestCopiesOfTheVersionAreCurrent(t *testing.T) {

@@ -70,7 +70,7 @@ func TestTheOverviewNamesEveryService(t *testing.T) {
 
 func TestEveryProcedureSaysWhetherItIsAudited(t *testing.T) {
 	t.Parallel()
-	manual, err := guide.Text("../../docs/reference/security/authentication.md")
+	manual, err := guide.Text("../../docs/operate/security/audit.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func TestEveryProcedureSaysWhetherItIsAudited(t *testing.T) {
 		case a.Exemption == auth.OnlyReads && p.Need.Changes:
 			t.Errorf("%s changes state, but its row says that it only reads", p.Name)
 		case a.EventType != "" && !strings.Contains(string(manual), "`"+strings.TrimPrefix(a.EventType, "edri.control.")+"`"):
-			t.Errorf("%s: docs/reference/security/audit-events.md does not list %s", p.Name, a.EventType)
+			t.Errorf("%s: docs/operate/security/audit.md does not list %s", p.Name, a.EventType)
 		}
 	}
 }

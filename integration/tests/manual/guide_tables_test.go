@@ -45,7 +45,7 @@ func TestEveryMetricIsExplained(t *testing.T) {
 		}
 	}
 	possible := raftMetrics(t)
-	chapter := joinedChapters(t, "../docs/reference/monitoring.md")[0]
+	chapter := joinedChapters(t, "../docs/reference/metrics.md")[0]
 	for _, table := range chapter.Tables {
 		for _, row := range table.Rows {
 			for pattern := range strings.SplitSeq(strings.ReplaceAll(row[0], "`", ""), ", ") {

@@ -33,7 +33,7 @@ func operatorsPages(t *testing.T) []string {
 	harness.Must(t, err)
 	return append(incidents, operationsGuide, referencePage, exitCodesPage, upgradesPage,
 		"../docs/operate/backup/files.md", "../docs/operate/data/retention.md", "../docs/operate/data/owners.md",
-		"../docs/operate/subscriptions/monitor.md")
+		"../docs/operate/subscriptions.md")
 }
 
 // Each chapter gets three new nodes, so it cannot depend on another, unless it is one of the continuations.

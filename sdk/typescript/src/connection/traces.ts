@@ -1,4 +1,4 @@
-// Makes spans with OpenTelemetry, once the program has registered a tracer provider. See docs/operate/trace-spans.md.
+// Makes spans with OpenTelemetry, once the program has registered a tracer provider. See docs/operate/traces.md.
 // The package does not depend on OpenTelemetry: it loads the program's copy of the API.
 // A span has names, ids and the type of an error, and never data or an error's message.
 

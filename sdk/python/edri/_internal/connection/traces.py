@@ -1,4 +1,4 @@
-"""Makes spans with OpenTelemetry, once the program has set a tracer provider. See docs/operate/trace-spans.md.
+"""Makes spans with OpenTelemetry, once the program has set a tracer provider. See docs/operate/traces.md.
 
 This module never imports OpenTelemetry first, so a program without it pays one look-up for each call.
 A span has names, ids and the type of an error, and never data or an error's message.
