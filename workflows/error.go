@@ -16,7 +16,7 @@ const (
 	ErrorTerminated = run.ErrorTerminated // a child was ended from outside
 	ErrorPanic      = run.ErrorPanic      // a step panicked
 	ErrorWorkerLost = run.ErrorWorkerLost // the last attempt's worker is gone
-	ErrorTooLarge   = run.ErrorTooLarge   // a value is too large for a history; see docs/reference/workflows/limits.md
+	ErrorTooLarge   = run.ErrorTooLarge   // a value is too large for a history; see docs/reference/workflows/errors.md
 	// ErrorCompacted says that past events for which the run waits may have been deleted. Details has the
 	// oldest position that still exists.
 	ErrorCompacted = run.ErrorCompacted

@@ -2404,7 +2404,7 @@ func (x *AdvanceRun) GetGracePeriod() int64 {
 // UnfinishedWork counts the work of one kind and name that a run leaves undone.
 type UnfinishedWork struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// For example compensation_owed or step_failing. docs/operate/workflows/unfinished-work.md lists the kinds.
+	// For example compensation_owed or step_failing. docs/operate/workflows/failures.md lists the kinds.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// Of the step, or of the child's workflow; empty: not known.
 	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`

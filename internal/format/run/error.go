@@ -41,7 +41,7 @@ const (
 	ErrorTerminated = "edri.terminated"  // a child was ended from outside
 	ErrorPanic      = "edri.panic"       // a step panicked
 	ErrorWorkerLost = "edri.worker_lost" // the last attempt's worker is gone
-	ErrorTooLarge   = "edri.too_large"   // a value is too large for a history; see docs/reference/workflows/limits.md
+	ErrorTooLarge   = "edri.too_large"   // a value is too large for a history; see docs/reference/workflows/errors.md
 	// ErrorCompacted says that past events for which the run waits may have been deleted. Details has the
 	// oldest position that still exists.
 	ErrorCompacted = "edri.compacted"

@@ -116,7 +116,7 @@ type StepRecord struct {
 	// Stack is the stack trace of the step's error, if the error has one. The workflow's code never sees it.
 	Stack string `json:"stack,omitempty"`
 	// Suspect is set if the step may have crashed its worker. It says, for example, whether the step runs alone.
-	// docs/reference/workflows/workers.md explains the values.
+	// docs/reference/workflows/interruptions.md explains the values.
 	Suspect string `json:"suspect,omitempty"`
 	// Compensation is true if the run made this call after its compensations had begun.
 	Compensation bool `json:"compensation,omitempty"`

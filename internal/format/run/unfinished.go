@@ -12,7 +12,7 @@ import (
 // is listed for operators as an unresolved failure, whatever its status.
 type Unfinished struct {
 	// Kind says what was left undone. For example, compensation_owed means that a compensation is still due.
-	// docs/operate/workflows/unfinished-work.md explains the other kinds: compensating, compensation_failed,
+	// docs/operate/workflows/failures.md explains the other kinds: compensating, compensation_failed,
 	// child_failure_unread, step_not_begun, step_failing, step_failure_unread, child_not_awaited, call_dropped,
 	// call_interrupted, call_open, branch_failure_unread, signal_dropped, signal_lost_in_race and
 	// cause_compensated. A later release may add kinds.
