@@ -48,4 +48,12 @@
 // while the node runs. It first copies the files that can change to the staging directory, and hard-links the other
 // files there. Restore turns a backup into the data directory of a one-node cluster with a new epoch. node_restore.go
 // has the steps, and core/restore.go says which data survives. Inspect reads a data directory that no node has open.
+//
+// # The scrub
+//
+// Every node reads its sealed segments and its state file once a day, to find corruption (repair_scrub.go). It skips
+// the active segment, which every flush reads, and the Raft log, which every start reads. The default rate of 4 MiB/s
+// has no measurable cost, and twice that rate cost up to 13% of the appends under full load. The scrub uses pread, so
+// that a truncated file causes an error and no memory fault. It reads through the page cache, so it does not see
+// corruption under a cached page until the page is evicted.
 package consensus

@@ -106,4 +106,11 @@
 //	pins          see retention_pins.go
 //
 // Each StateMachine also has one table, under its name.
+//
+// # Checks of streams
+//
+// The operation check_stream has an append's condition and no event. There are no conditions by tags or queries,
+// because apply cannot read the journal. A duplicate event does not excuse such a check, because the commit's other
+// changes would then be unchecked. A worker sends the check as an append without an event. A host that does not know
+// checks refuses that, while it would ignore a new field and commit the other effects.
 package core

@@ -136,4 +136,20 @@
 // order: Journal.packing (a whole Pack, Erase or Summarize), Journal.flushing (a whole Flush or Remove), Journal.holding,
 // Journal.mu (replacing the snapshot; a few microseconds), segment.mu, pool.mu; no two segments' at
 // once, and pool.mu never while a segment's is held. No lock is taken while streamSets.mu or summary.mu is held.
+//
+// # Reasons
+//
+// The sixteen runs of a segment are merged in pieces, because segments end at the same record on all nodes, and all
+// would pause for the merge together. Unmerged runs would need sixteen searches for each name. A crash between pieces
+// leaves a complete segment with a partial merge that nobody reads. Sealing has no goroutine of its own, because Close
+// and retention would have to wait for a second owner of the file.
+//
+// Packing uses S2, and leaves 0.4 of the space. zstd would leave 0.33, but queries by type took three times as long.
+// Larger rows would slow queries, because each event that is found costs a whole row. Packing is separate from sealing,
+// so that finishing a seal after a crash stays cheap.
+//
+// Summaries are mapped files, because filters in the heap would make a node's memory grow with its history. Each block
+// has a checksum, because a lost bit would hide events without an error. Queries by a prefix or an actor still search
+// every segment. A process can map only so many files, so only the oldest 16,384 segments have a summary. There is no
+// index over all segments, because retention, erasure and transfers work on single files.
 package log

@@ -18,7 +18,7 @@ const notifyVariable = "NOTIFY_SOCKET"
 
 const (
 	// leaderlessStart is how long a node without a leader keeps systemd waiting. The first node of
-	// a cluster cannot become ready before a person has started the others. See ADR 76.
+	// a cluster cannot become ready before a person has started the others.
 	leaderlessStart = 10 * time.Second
 	// How often the node is looked at: until its start is over, and afterwards.
 	startingInterval = 100 * time.Millisecond

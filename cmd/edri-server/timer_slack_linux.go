@@ -13,7 +13,7 @@ const (
 	// usualSlack is the timer slack that Linux gives a process: how late it may end a sleep.
 	usualSlack = 50 * time.Microsecond
 	// nodeSlack makes the monitor thread of Go's runtime sleep 2 ms, instead of waking up
-	// 14,000 times a second while the node syncs files. See ADR 49.
+	// 14,000 times a second while the node syncs files. See ADR 44.
 	nodeSlack = 2 * time.Millisecond
 	// slackenedVariable stops a second attempt on a system that forgets the slack.
 	slackenedVariable = "_EDRI_SERVER_SLACKENED"

@@ -39,4 +39,11 @@
 // digest, and that positions have no gap. So a backup of damaged files does not pass.
 //
 // A backup file never changes, so many readers may open it at once. A Writer or a File is not safe for concurrent use.
+//
+// # Taking a backup
+//
+// The node sends staged copies, so that a slow reader delays neither retention nor the reuse of pages. The receiver
+// reads its file back and verifies it before it gives the file its name. That checks the copy itself, and costs the
+// nodes nothing. A backup goes on if its audit event cannot be committed, because operators need a backup most when the
+// majority is lost.
 package backup

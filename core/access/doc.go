@@ -29,4 +29,12 @@
 // Apply keeps rows. Rights are checked where commits enter, so that a later version may know
 // more verbs and objects. Each operation that takes something away begins an edition of the
 // rights, so that nothing follows it that was checked before; see core/seal.go.
+//
+// # Groups
+//
+// The first request with a newer OpenID token commits the token's groups, and permissions are then looked up by the
+// principal alone. Reading the groups from each request's token would not work: pushes, links and kept tunnels act for
+// a person without a token, and an old token would keep a group that a newer token has lost. The provider never reports
+// that a person has left, so an administrator must lock that person out. A lock is not a role, because roles only add
+// permissions.
 package access

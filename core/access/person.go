@@ -17,7 +17,7 @@ const (
 // MaxPeople is how many users of single sign-on a cluster remembers.
 const MaxPeople = 10_000
 
-// Person is a user of single sign-on, as their newest token described them. See ADR 123.
+// Person is a user of single sign-on, as their newest token described them.
 type Person struct {
 	Principal string
 	Name      string   // for display only

@@ -23,4 +23,15 @@
 //	h | BE8 number | run id      the same, by blob
 //	n | BE8 number | BE8 origin  a Claim of the entry with that number: the ancestors
 //	t                            see totals
+//
+// # Reasons
+//
+// A second store could let a restore bring back a reference without its blob. Rules skip chunks, because one lasting
+// blob would otherwise hold a rule for ever. The client names its upload, because a number from the cluster would make
+// a repeated Begin reserve the quota twice.
+//
+// Apply does not hash, because chunks arrive in any order. The writer computes the digest and each reader checks it, so
+// a writer that lies can spoil only blobs that it may also delete. Each node has at most two chunks under way, because
+// small commits wait behind all earlier bytes in the Raft log. So a put moves at most 512 KiB in each round trip
+// between the nodes.
 package blobs

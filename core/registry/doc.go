@@ -29,4 +29,11 @@
 // # History
 //
 // Each change is an event in the stream event.TypesStream, with the types as they are then.
+//
+// # Refusals
+//
+// The node that receives a commit checks its events, but only seals the refusals into the commit. Apply looks for
+// duplicates first, and refuses only new events. Otherwise a client that repeats a commit from before the type's
+// registration would be told that the commit has failed. Events carry no version of their type, because other bytes
+// would make a repeat another event.
 package registry

@@ -22,4 +22,10 @@
 //
 // The goroutine runs only while somebody sleeps, and it uses views only under the watcher's lock. So the
 // watcher no longer reads the journal once the last sleeper has left.
+//
+// # Reasons
+//
+// Waking every reader at each commit made an append beside 10,000 tails cost 130 times as much. The watcher hands out
+// no events, so permissions, limits and gaps stay in the reader's scan, and a slow reader needs no queue. Matching in
+// apply would slow the one serial goroutine of every node.
 package wake

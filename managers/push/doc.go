@@ -23,4 +23,9 @@
 //
 // Nothing here is replicated. A receiver may get an event twice, always with the same effect id; the
 // cluster commits one answer.
+//
+// Each node probes a receiver by itself, because a missing secret or a broken route often affects only one node. A
+// probe posts one of up to 64 deliveries at random, so 64 events that always get 503 stop all others. A new leader
+// counts no attempt for the pending events of a push, because they are pending for a whole outage, and ten elections
+// would make them dead letters. So if an answer kills its node each time, an operator must pause the push.
 package push

@@ -59,4 +59,12 @@
 //   - It ends the program for a number with an exponent beyond a million (reader.number).
 //   - The place of an error of propertyNames is often that of another object (collect).
 //   - The time to compile grows with the square of the number of schemas (maxSchemas).
+//
+// # Reasons
+//
+// The scanner knows only the plain keywords, because keywords such as unevaluatedProperties need the answers of all
+// others, and few schemas have them. Schemas are stored as written, so that exports and errors match the user's file.
+// $dynamicRef is refused, because its target depends on the data, and a bundle cannot name it. Patterns run in a loop
+// that counts its work, which package regexp cannot do. If Compare finds no proof within its bound of work, a change
+// counts as a break.
 package check

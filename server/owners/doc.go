@@ -19,4 +19,18 @@
 //	'd' owner  the same, once it is done
 //
 // Apply does not read the JSON. The row holds only names and numbers, because it is never erased.
+//
+// # Reasons
+//
+// A prefix needs no new field or index, and continuations and default child ids keep it. An attribute would need a
+// declaration, and children would not inherit it. The permission erase is separate from control, so that no existing
+// role gains it in an upgrade.
+//
+// The ids of runs outside the prefix may be reused for other owners, so their histories are purged by the runs'
+// numbers. A child records its parent and up to 15 of its highest ancestors, so that it is found after they are
+// deleted. A blob outside the prefix records the runs after which it was named, and is deleted with the last of them.
+//
+// An owner starts an erasure of the disks at once. If another is unfinished, it waits for that one, for at most an
+// hour. A fixed hour between erasures would cost less, but nobody could wait for a receipt. Each search reads all runs,
+// delayed events and puts of keys, so start all erasures first if you erase many owners.
 package owners

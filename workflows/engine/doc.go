@@ -74,4 +74,13 @@
 //     refused.
 //   - A response, timer or event arrives just as the run ends. If it is first in the log, it becomes an inbox
 //     entry. Otherwise the run no longer waits for it.
+//
+// # Reasons
+//
+// The leader does not queue runs until a slot is free, because most runs must react to signals and timers, and cannot
+// wait behind steps that take hours. It takes a run back only while none of its steps has begun. All steps of a run are
+// on one worker.
+//
+// Runs beyond the front of a queue go by their numbers, not by the time at which they woke. Refusing starts would not
+// bound the queue, because timers and signals wake runs too.
 package engine

@@ -22,4 +22,15 @@
 //     held in memory, during its upload.
 //  6. A base and the segments that it names have the same key. So an old key is needed only until
 //     its last base expires.
+//
+// # Encryption
+//
+// An object's name has the id of its key, because age cannot tell a wrong key from a damaged header. Nodes have the
+// secret key, because the leader reads a base before it deletes an older base, and new nodes download segments. After a
+// change of the key, the history is uploaded again, or an old key could never be retired. A leader that lacks the
+// archive's key stops uploading, so that an outdated configuration cannot upload the history unencrypted.
+//
+// Releases without encryption ignore the encrypted objects, and their restore would end early and report success. So a
+// node that starts to encrypt an existing archive first writes an empty object that these releases take for entries
+// after a gap. That object is never deleted.
 package archiver

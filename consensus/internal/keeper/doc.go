@@ -29,4 +29,19 @@
 //  4. A forward jump of the clock does not make objects expire sooner.
 //  5. With a bucket, memory grows with the number of bases and segments, but not with the number of entry files.
 //  6. A base is deleted only in a round that has read the oldest kept base and found it intact (verify_before_delete.go).
+//
+// # Reasons
+//
+// A round reads objects, because a list does not show changed bytes. It reads old objects only within a budget, because
+// a daily download of everything can cost far more than the storage. So damage to an old object is found later. Before
+// it deletes a base, a round reads the segments of the oldest kept base that the deleted base did not need. If a shared
+// segment is damaged, the deleted base was useless too.
+//
+// The state remembers the bases, because the oldest objects leave no gap if a bucket's lifecycle rule removes them. A
+// takeover writes marks and takes no lock, because some servers accept a conditional write and ignore its condition.
+// The last takeover wins. If two come at once, both clusters stop with an alarm.
+//
+// A leader cannot tell an outage from a clock that jumped while it was down, so neither makes objects older. A shorter
+// retention period waits, because a typing mistake would otherwise delete backups for good. The period is also recorded
+// in the archive, because a restore to an earlier time brings back the setting of that time.
 package keeper

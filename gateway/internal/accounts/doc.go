@@ -21,4 +21,11 @@
 // A hash takes about a tenth of a second, and a gateway may run inside a node. So a [Limiter] gives the hashes
 // at most half of the processors, and bounds the callers that wait, also for each address. It counts wrong
 // passwords too.
+//
+// # Reasons
+//
+// Accounts are a part of the gateway, so that no site owns a copy of code that must have no mistakes. Sessions are
+// keys, because signed cookies need a secret at all gateways and cannot be ended. PBKDF2 is in Go's standard library,
+// and needs no memory that a flood of logins could take from a node. A hash names its algorithm, so another algorithm
+// can follow.
 package accounts

@@ -10,4 +10,9 @@
 //
 // A program in another language connects to a temporary node instead, whose host has the Runner.
 // The context of that connection carries the [Check].
+//
+// The program is new code that nobody has deployed, so its client talks to an empty cluster inside the process. That
+// cluster accepts each change and keeps none, because most programs create their buckets and schedules first, and exit
+// if that fails. A program that needs a value from the cluster before Runner.Run must replay its histories in a test
+// instead. A program that contains a node does not start.
 package checking

@@ -5,4 +5,9 @@
 // the newest try, until the event that is committed with the step's result names the winner.
 //
 // docs/internals/host-output.md has the same rules for the SDKs. A Reader is not safe for concurrent use.
+//
+// An event that says "begin again" could not separate two workers that write at once. Each event has the run's number
+// and the ranges of its history, so a reader recognizes reused ids and resets without the permission to read histories.
+// Calls are not named by effect ids, because a reset changes them. A position names an event by its id, because a
+// number could name another event after a restore. So a reader that resumes reads the stream from its beginning.
 package runoutput

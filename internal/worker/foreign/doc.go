@@ -5,4 +5,8 @@
 //	                        └── Socket, Members ──── managers: the worker protocol
 //
 // The host passes a Worker to workflows.DefineForeign, and a Socket to managers.JoinForeign.
+//
+// These two functions, managers.DecodeForeignEffects and managers.Settlement.InNode are public, but have internal
+// types. Function variables would hide the names, but the compiler could not check the calls.
+// TestPackagesMeetThroughTypedCalls keeps the list from growing.
 package foreign

@@ -29,4 +29,12 @@
 //
 // The tests of packages machine and views are here too, because they share one harness with the tests of the
 // dispatcher.
+//
+// An unrecorded request is a delivery whose position is a number from 2^55 on, which no event reaches. So credits,
+// leases, tokens and settlements need no second form. The event's type decides whether a request is recorded, so a type
+// can change its kind without a change of programs. Only members that name the type are asked, because an observer's
+// filter may select every type.
+//
+// The leader limits the memory of each node's pushes by withholding credits. The pushing node cannot do that, because
+// it learns an event's size only when it has the event.
 package leader

@@ -30,4 +30,7 @@
 //	'k' hash of principal and key        idempotency key: position of its first commit, digest
 //	'c'                                  number of idempotency keys
 //	'y' name, 'z' name                   recorded losses, see core/internal/lost/recorded.go
+//
+// A block needs two writes to the disk for 32 events, while a row for each event needs two for each. One bit for each
+// event would be smaller, but already_acked and an event's story need the position of the commit that settled it.
 package rows

@@ -22,7 +22,12 @@ import (
 //	waited for its turn              does not count
 //
 // The decision is recorded as an ordinary event of the step, before KindWorkerLost. So all releases replay it in
-// the same way (ADR 104).
+// the same way.
+//
+// The worker decides, because only it knows a run's steps. The wait for a turn is limited, or two ordinary crashes
+// would make 100 steps of an hour take 100 hours. The limit grows with each loss, so a slow culprit is found too. Ten
+// blames in a row pause the run, which also stops a culprit with unlimited attempts. Other steps go on during a
+// suspect's turn, because one long suspect would otherwise stall its worker.
 
 // Values of StepRecord.Suspect, the state of a step that may have crashed its worker.
 const (

@@ -36,4 +36,11 @@
 // its page index before the upload, and Repair does the same for older files. Row groups keep their statistics.
 //
 // One goroutine does all the work. It keeps one row group in memory.
+//
+// # Reasons
+//
+// Some servers accept a conditional write and ignore its condition, so the claims need only consistent lists. A lease
+// would trust clocks, and a restart would have to wait for it. A lock in the cluster would not stop a restored copy.
+// The subscription that holds retention selects all events, because nobody can tell afterwards whether a deleted event
+// matched the export's filter.
 package export

@@ -16,4 +16,8 @@
 //
 // Digests and Row.Key identify the rows of earlier imports, so their bytes never change. Marks (row_hashes.go) find
 // a row among the stored events if these hashes differ, and Copies (corrected_copies.go) finds a file in which every row differs.
+//
+// A row without an id gets a hash of all cells of its file, and its own number. With a hash of the row alone, two equal
+// sales would be one event. With a hash of the rows so far, two files that begin alike would share events. With the
+// file's name, a renamed file would be stored twice.
 package table

@@ -25,4 +25,9 @@
 //
 // The search goes breadth first, and reads a bounded number of records. It opens one reader at a time, since
 // a transaction of bbolt must not begin inside another. Hidden events end their branches, and are not counted.
+//
+// An index of causes would slow every effect, and old segments would lack it. The correlation id alone is not enough:
+// changed keys and dead letters do not inherit it, and two events that only share it are not cause and consequence. The
+// nearest events are those with the fewest causal steps, or 100,000 effects of one event would push its cause out of
+// the story. Going on behind a hidden event would reveal that event's cause.
 package story

@@ -15,4 +15,13 @@
 // the object, drops the changes that are not flushed, and applies the entries up to the target again.
 //
 // An error with the code check_failed says that the archive cannot give the target.
+//
+// A target after the last write fails too, because an idle cluster and lost uploads look the same. If the newest
+// objects are lost together with the cluster, the archive only looks shorter, so a restore prints the time of its last
+// commit. A time needs a zone, because a wrong guess would lose hours of writes.
+//
+// A restore works around damage if the result is the same: it takes an older base, the overlapping entries of another
+// leader, or another copy of a segment. It chooses among several epochs only if the takeover marks decide. A
+// verification checks all bytes, but replays only from the newest base, because the replay of a busy week could take
+// days.
 package restorer

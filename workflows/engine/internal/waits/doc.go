@@ -8,4 +8,9 @@
 //     the others (late.go, sweep.go).
 //
 // A run's timers wait for that work, so that no timeout overtakes an event that was stored in time (deadline.go).
+//
+// Holding the timer needs no new command, and changes no replay. The cost is that all timers of a run fire late while
+// one of its waits is behind, and that two waits may end in another order than their events were stored in. A wait is
+// indexed by a hash of all its equalities, because apply cannot know which field is rare. A worker could not search for
+// earlier events itself, because it would miss the events between its search and its wait.
 package waits

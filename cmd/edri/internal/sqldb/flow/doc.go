@@ -7,4 +7,7 @@
 // An operand has the origins of all paths through the program, also of paths that no row takes. An unknown opcode
 // gives no origin. The bytecode may change with SQLite's version, so the tests of package sqldb take each trap
 // through each form of statement. See https://sqlite.org/opcode.html.
+//
+// The statement's text would not do, because an alias or a view hides an operand. A function around each operand would
+// remove its affinity, its collation and its index. Reading the bytecode changes no result.
 package flow
