@@ -4,7 +4,7 @@
 // execution of a step's function is a try with a random name, and the reader collects items by try. It shows
 // the newest try, until the event that is committed with the step's result names the winner.
 //
-// docs/internals/host-output.md has the same rules for the SDKs. A Reader is not safe for concurrent use.
+// docs/internals/host-protocol.md#output has the same rules for the SDKs. A Reader is not safe for concurrent use.
 //
 // An event that says "begin again" could not separate two workers that write at once. Each event has the run's number
 // and the ranges of its history, so a reader recognizes reused ids and resets without the permission to read histories.

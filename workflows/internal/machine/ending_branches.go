@@ -9,7 +9,7 @@ import (
 
 // A workflow function that fails or is canceled may leave branches: coroutines that workflows.Go has started, and
 // handlers of updates. They may hold locks, or have steps under way that still succeed. So the run cancels them, and
-// lets them clean up and register compensations. docs/internals/host-endings.md has the same rules for SDKs.
+// lets them clean up and register compensations. docs/internals/host-commands.md has the same rules for SDKs.
 
 const (
 	// cleanupGrace is how long an ending run waits for coroutines that are idle, such as a coroutine that sleeps.

@@ -27,7 +27,7 @@ import { Writes } from "../host/effects.js";
 // A step may call heartbeat for each row. Only the last of this time is sent.
 const beatMs = 20;
 
-// A slower step or a larger result gets no early turn. See docs/internals/host-early-turns.md.
+// A slower step or a larger result gets no early turn. See docs/internals/host-turns.md#early-turns.
 const maxEarlyMs = 1000;
 const maxEarlyLength = 64 << 10;
 

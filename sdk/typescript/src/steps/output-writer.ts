@@ -1,4 +1,4 @@
-// Appends the output of one attempt to its run's output stream. docs/internals/host-output.md describes the events.
+// Appends the output of one attempt to its run's output stream. docs/internals/host-protocol.md#output has the events.
 
 import { Buffer } from "node:buffer";
 import type { Client } from "../client.js";

@@ -1,4 +1,4 @@
-// Stops the branches that a failed or canceled function leaves. docs/internals/host-endings.md has the rules.
+// Stops the branches that a failed or canceled function leaves. docs/internals/host-commands.md has the rules.
 
 import { Failure } from "../errors.js";
 import { canceled } from "../operations/failures.js";

@@ -1,4 +1,4 @@
-// Waits for the steps, requests and children that code has left open. docs/internals/host-endings.md has the rules.
+// Waits for the steps, requests and children that code has left open. docs/internals/host-commands.md has the rules.
 
 import type { Awaited } from "./branches.js";
 import type { Copy } from "./copy.js";

@@ -46,7 +46,7 @@ from .threads import StepThreads
 _MAX_HEARTBEAT_BYTES = 64 << 10
 # With more attempts, their results are cheaper in common messages.
 _FEW_ATTEMPTS = 4
-# A slower step or a larger result gets no early turn. See docs/internals/host-early-turns.md.
+# A slower step or a larger result gets no early turn. See docs/internals/host-turns.md#early-turns.
 _MAX_EARLY_SECONDS = 1
 _MAX_EARLY_BYTES = 64 << 10
 

@@ -1,4 +1,4 @@
-"""Appends the output of steps to their runs' streams. docs/internals/host-output.md describes the events."""
+"""Appends the output of steps to their runs' streams. docs/internals/host-protocol.md#output describes the events."""
 
 from __future__ import annotations
 

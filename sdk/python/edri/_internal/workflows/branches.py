@@ -1,4 +1,4 @@
-"""Stops the tasks that a failed or canceled function leaves. docs/internals/host-endings.md has the rules."""
+"""Stops the tasks that a failed or canceled function leaves. docs/internals/host-commands.md has the rules."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Settles the steps, requests and children that are open when a run ends. docs/internals/host-endings.md has the rules."""
+"""Settles the steps, requests and children that are open when a run ends. docs/internals/host-commands.md has the rules."""
 
 from __future__ import annotations
 
