@@ -53,8 +53,8 @@ func TestOneCommandInstallsAnSDKFromACheckoutOrGit(t *testing.T) {
 		for i, install := range matches(t, textOf(t, "sdk/"+language+"/README.md"), "\\| `((?:pip|npm) install .*)` \\|") {
 			t.Run(language+strconv.Itoa(i), func(t *testing.T) {
 				t.Parallel()
-				if !strings.Contains(textOf(t, "docs/start/install-source.md"), install) {
-					t.Errorf("docs/start/install-source.md lacks %s", install)
+				if !strings.Contains(textOf(t, "docs/start/install.md"), install) {
+					t.Errorf("docs/start/install.md lacks %s", install)
 				}
 				runScript(t, freshCheckout+strings.Replace(script, "INSTALL", install+"\nrm -rf ../checkout", 1))
 			})

@@ -41,7 +41,7 @@ func TestAnOldPageCanLeadToSeveralGuides(t *testing.T) {
 func TestTheSiteKeepsTheAddressesOfReleasedPages(t *testing.T) {
 	t.Parallel()
 	site := mustRead(t, mustBuildSite(t))
-	if want := "../docs/start/install-source.html#build-from-source"; !strings.Contains(site["docs/install.html"], want) {
+	if want := "../docs/start/install.html#build-from-source"; !strings.Contains(site["docs/install.html"], want) {
 		t.Errorf("docs/install.html does not redirect to %s", want)
 	}
 	for _, release := range []string{"a431d614", "2b6359f3", "20d0eb45"} {

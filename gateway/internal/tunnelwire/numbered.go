@@ -23,7 +23,7 @@ const (
 // LastField is the parameter with the number of the last message that a client has.
 const LastField = "last"
 
-// Numbered is a message of the subprotocol, in either direction. docs/reference/web/tunnels.md has the rules.
+// Numbered is a message of the subprotocol, in either direction. docs/reference/web/sockets.md has the rules.
 type Numbered struct {
 	N          uint64          `json:"n,omitempty"`
 	Data       json.RawMessage `json:"data,omitempty"`

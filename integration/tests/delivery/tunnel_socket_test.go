@@ -48,7 +48,7 @@ type numberedMessage struct {
 	Problem    json.RawMessage `json:"problem,omitempty"`
 }
 
-// socketTalk is a client of the gateways, as docs/reference/web/tunnels.md describes it.
+// socketTalk is a client of the gateways, as docs/reference/web/sockets.md describes it.
 type socketTalk struct {
 	*talk
 	output   []byte
