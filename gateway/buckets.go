@@ -7,7 +7,6 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway/internal/limits"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // createBuckets creates the site's buckets that are missing, for up to limits.AnswerTime. It never changes a
@@ -26,7 +25,9 @@ func (s *servedSite) createBuckets(ctx context.Context) {
 		err := s.createBucket(limited, b)
 		code := event.CodeOf(err)
 		if err != nil && ctx.Err() == nil {
-			s.reporter.Once(b.Name, string(code)).Warn(warnings.BucketNotCreated, "cannot create a bucket of the site: if it is missing, use 'edri kv bucket create'", "bucket", b.Name, "error", err)
+			if before, _ := s.bucketErrors.Swap(b.Name, code); before != code {
+				s.logger.Warn("cannot create a bucket of the site: if it is missing, use 'edri kv bucket create'", "bucket", b.Name, "error", err)
+			}
 		}
 		done = done && (err == nil || event.CodeOf(err) == event.CodeDenied || event.CodeOf(err) == event.CodeInvalid)
 	}

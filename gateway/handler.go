@@ -102,6 +102,8 @@ type servedSite struct {
 	reporter   warnings.Reporter
 	refusals   sync.Map    // when noteRefusal last logged, by route and status
 	hasBuckets atomic.Bool // see createBuckets
+	// bucketErrors has the error code that createBuckets last logged, by bucket.
+	bucketErrors sync.Map
 }
 
 // Open returns a handler for the site in a folder. The caller owns the client, and closes it after the

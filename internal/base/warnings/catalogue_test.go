@@ -83,6 +83,18 @@ func TestEntriesAreComplete(t *testing.T) {
 	}
 }
 
+// A user can read a short list. A new warning is often a sign that a default is wrong, or that a mistake should be refused.
+func TestTheCatalogueStaysShort(t *testing.T) {
+	const most = 35
+	count := 0
+	for _, s := range readCatalogue(t) {
+		count += len(s.Warnings)
+	}
+	if count > most {
+		t.Errorf("the catalogue has %d warnings, want at most %d: fix or refuse what one of them describes", count, most)
+	}
+}
+
 func TestReferenceOfWarnings(t *testing.T) {
 	subjects := readCatalogue(t)
 	for file, want := range map[string]string{

@@ -3,12 +3,10 @@
 package warnings
 
 var (
-	BucketNotCreated        = Warning{Code: "bucket-not-created"}
 	ChangedCallInput        = Warning{Code: "changed-call-input"}
 	ChangedValue            = Warning{Code: "changed-value"}
 	ChangedWait             = Warning{Code: "changed-wait"}
 	DeletedEvents           = Warning{Code: "deleted-events"}
-	DeletionConsequence     = Warning{Code: "deletion-consequence"}
 	DoubtfulStart           = Warning{Code: "doubtful-start"}
 	DoubtfulSubscription    = Warning{Code: "doubtful-subscription"}
 	DoubtfulTime            = Warning{Code: "doubtful-time"}
@@ -16,7 +14,6 @@ var (
 	ExportLacksFiles        = Warning{Code: "export-lacks-files"}
 	ExportMatchesNothing    = Warning{Code: "export-matches-nothing"}
 	ExportPageIndex         = Warning{Code: "export-page-index"}
-	FailedRunDiffers        = Warning{Code: "failed-run-differs"}
 	HeartbeatDetailsLost    = Warning{Code: "heartbeat-details-lost"}
 	HiddenStream            = Warning{Code: "hidden-stream"}
 	JSONColumnType          = Warning{Code: "json-column-type"}

@@ -11,7 +11,7 @@ from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequenc
 from concurrent.futures import Future, wait
 from contextlib import asynccontextmanager, suppress
 from datetime import datetime
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast, overload
 
 from ._async_client import AsyncClient
@@ -29,6 +29,7 @@ from ._internal.steps.output_writer import OutputSender
 from ._internal.steps.step_client import StepClient
 from ._internal.values.duration import Seconds, in_seconds
 from ._internal.warnings.scope import Within, new_scope
+from ._internal.warnings.warn import warn
 from ._internal.worker.lifecycle import Worker
 from ._internal.worker.startup import Startup
 from ._internal.worker.stop_signals import stopping_on_signals
@@ -124,18 +125,31 @@ class App(Handlers):
         self._workers: set[Worker] = set()
         self._inherit = [inherit] if isinstance(inherit, str) else list(inherit)
         self._middleware: tuple[Middleware, ...] = ()
+        self._async_for_all: list[str] = []  # the names of the async middleware without only_async
 
-    def around(self, middleware: M, /) -> M:
+    @overload
+    def around(self, middleware: M, /, *, only_async: bool = False) -> M: ...
+    @overload
+    def around(self, /, *, only_async: bool) -> Callable[[M], M]: ...
+    def around(self, middleware: Any = None, /, *, only_async: bool = False) -> Any:
         """Adds middleware, which runs around each attempt of a step or handler. The first middleware is the outermost.
 
         middleware is a generator function that takes a Work and yields once. The step or handler runs at the yield,
         on the same thread, and its exception is raised there. The middleware cannot suppress that exception.
-        An async generator function wraps only async steps and handlers.
+
+        only_async: Lets an async generator function skip the steps and handlers that are not async, which it cannot
+            wrap. Without this option, an App with such work refuses to run, or warns if it has plain middleware too.
         """
+        if middleware is None:
+            return partial(self.around, only_async=only_async)
         if not inspect.isgeneratorfunction(middleware) and not inspect.isasyncgenfunction(middleware):
             raise TypeError(f"the middleware {middleware!r} is no generator: pass a function that yields once")
+        if only_async and not inspect.isasyncgenfunction(middleware):
+            raise TypeError("only_async needs a middleware that is defined with async def")
         if self._workers:
             raise RuntimeError("the App is running already: add middleware before you run it")
+        if inspect.isasyncgenfunction(middleware) and not only_async:
+            self._async_for_all.append(getattr(middleware, "__name__", repr(middleware)))
         self._middleware += (middleware,)
         return middleware
 
@@ -364,7 +378,23 @@ class App(Handlers):
         hosts = os.environ.get("EDRI_HOST_URL")
         return find_servers(hosts, *self._access[1:]) if hosts else self._servers
 
+    def _check_middleware(self) -> None:
+        """Refuses work that no middleware would wrap. An App with both kinds may well have one for each kind of work."""
+        plain = [f"step {name}" for name, step in self._steps.items() if not step._code.is_async]
+        plain += [f"handler {name}" for name, handler in self._handlers.items() if not handler.is_async]
+        if not plain or not self._async_for_all:
+            return
+        message = (
+            f"the async middleware {self._async_for_all[0]} cannot wrap {plain[0]}, which is not async: define the "
+            "middleware with plain def to wrap all work, or write @app.around(only_async=True) to skip such work"
+        )
+        if all(map(inspect.isasyncgenfunction, self._middleware)):
+            raise TypeError(message)
+        with Within(self._scope):
+            warn("middleware-skipped", message)
+
     def _new_worker(self, loop: asyncio.AbstractEventLoop) -> Worker:
+        self._check_middleware()
         parts: list[Part] = []
         if self._workflows:
             copies = Copies(self._workflows, self._steps, self._stuck_after)

@@ -99,6 +99,8 @@ class Cluster:
         stack.callback(_restore, app, before)
         app._servers = app._hosts = [self._server]
         vars(app).pop("client", None)
+        app._check_middleware()
+        app._async_for_all = []  # a plain function may stand in for an async step
         app._steps = {**app._steps, **{step.name: step._replaced(function) for step, function in self._steps.items()}}
         for step in app._steps.values():
             if step._receiver:

@@ -95,6 +95,12 @@ class Time(Case):
         with self.fails("not_found"):
             self.client.trigger_schedule(self.name)
 
+    def test_a_trigger_reports_whether_the_schedule_has_fired(self):
+        self.addCleanup(self.client.delete_schedule, self.name)
+        unanswered = self.event(1, attributes={"edrikind": "request"})
+        self.client.schedule(self.name, edri.Append(self.name, unanswered), every=86400)
+        self.assertEqual([self.client.trigger_schedule(self.name) for _ in range(2)], [True, False])
+
     def test_a_subscription_loses_a_condition_only_on_purpose(self):
         self.addCleanup(self.client.unsubscribe, self.name)
         self.client.subscribe(self.name, types=self.name, stream_prefix="a/", where="data.n > 1")

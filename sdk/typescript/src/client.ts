@@ -115,7 +115,7 @@ export class Client {
     const checking = definitions.checkOps(ops);
     if (checking) await checking;
     const encoded = ops.map((op) => wire.encodeOp(op, this.#source, this.#judge));
-    const { position } = await sending(this.#transport, encoded, (traced) =>
+    const { position } = await sending(encoded, (traced) =>
       idempotencyKey === undefined
         ? this.#batcher.addCommit(traced)
         : commitOnce(this.#batcher, idempotencyKey, ops, traced),
@@ -248,9 +248,9 @@ export class Client {
     await this.#sessions.commit([{ pauseSchedule: { name } }]);
   }
 
-  /** Fires a schedule now, even a paused one. */
-  async triggerSchedule(name: string): Promise<void> {
-    await triggerSchedule(this.#sessions, this.#transport, name);
+  /** Fires a schedule now, even a paused one. Returns false if the overlap policy or the action's conditions skip the fire. */
+  async triggerSchedule(name: string): Promise<boolean> {
+    return triggerSchedule(this.#sessions, name);
   }
 
   /** Deletes a schedule, and reports whether it existed. */
@@ -490,8 +490,8 @@ export class Client {
     const checking = definitions.checkOps([op]);
     if (checking) await checking;
     const encoded = wire.encodeOp(op, this.#source, this.#judge);
-    if (idempotencyKey === undefined) return sending(this.#transport, [encoded], ([one]) => this.#batcher.add(one));
-    const { results, position } = await sending(this.#transport, [encoded], (traced) =>
+    if (idempotencyKey === undefined) return sending([encoded], ([one]) => this.#batcher.add(one));
+    const { results, position } = await sending([encoded], (traced) =>
       commitOnce(this.#batcher, idempotencyKey, [op], traced),
     );
     return results?.[1] ?? { appended: { position, duplicate: true } };

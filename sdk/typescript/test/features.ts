@@ -127,11 +127,10 @@ test("a schedule refuses lost and extra fires", async (t) => {
   const client = t.connect({ warn: (message) => warnings.push(message) });
   const schedule = { everyMs: 86_400_000, limit: 3, action: { op: "request", event: t.event(1) } } as const;
   await client.schedule(t.name, schedule);
-  await client.triggerSchedule(t.name);
+  deepEqual(await client.triggerSchedule(t.name), true);
   await client.schedule(t.name, schedule);
-  deepEqual(warnings.length, 0);
-  await client.triggerSchedule(t.name);
-  match(warnings.join(), /did not fire: overlap/);
+  deepEqual(await client.triggerSchedule(t.name), false);
+  deepEqual(warnings, []);
   await rejects(client.schedule(t.name, { ...schedule, catchUp: "all" }), /overlap policy/);
   await rejects(client.schedule(t.name, { ...schedule, limit: 4 }), /has fired 1 time/);
   await client.schedule(t.name, { ...schedule, limit: 4, limitCounts: "in_all", overlap: "allow", action: { op: "start", workflow: t.name } });

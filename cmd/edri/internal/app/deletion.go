@@ -8,7 +8,6 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/server/explain"
 )
 
@@ -50,7 +49,7 @@ func (a *App) Deleting(ctx context.Context, dryRun bool, look LookAhead, act fun
 		}
 		return a.WriteDone(found.Value, "%s", strings.Join(lines, "\n"))
 	}
-	a.Warn(warnings.DeletionConsequence, found.Lines...) // first, since act may fail when it has deleted a part
+	a.WarnOperator(found.Lines...) // first, since act may fail when it has deleted a part
 	err := act()
 	if err == nil && lookErr != nil {
 		a.WarnOperator("could not check what else this concerns: " + lookErr.Error())

@@ -24,7 +24,7 @@ def scope(work: edri.Work) -> Iterator[None]:
         tenant.reset(token)
 
 
-@app.around
+@app.around(only_async=True)
 async def async_scope(work: edri.Work) -> AsyncIterator[None]:
     async with ThreadSensitiveContext():  # type: ignore[no-untyped-call]
         try:

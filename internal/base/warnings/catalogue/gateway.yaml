@@ -1,9 +1,5 @@
 title: The gateway
 warnings:
-  - code: bucket-not-created
-    in: [gateway]
-    meaning: The gateway cannot create a bucket that the site file lists.
-    remedy: Create the bucket with `edri kv bucket create`, or give the gateway's role the permission.
 
   - code: untrusted-proxy
     in: [gateway]

@@ -15,7 +15,3 @@ warnings:
     meaning: A decider cannot read or store the [snapshot](../guides/events/long-lived-aggregates.md#keep-snapshots) of an aggregate. Commands still work, but their loads read more events.
     remedy: Remove the cause that the warning names, such as a missing permission or a state that is too large. Until then, keep all events of the stream.
 
-  - code: error-field-lost
-    in: [python]
-    meaning: An error reaches the workflow without one of its fields.
-    remedy: Give the field a type that JSON can hold.

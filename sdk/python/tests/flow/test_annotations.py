@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
 from datetime import timedelta
+from pathlib import Path
 from typing import Annotated, Generic, Optional, TypeVar, Union
 from unittest.mock import patch
 
@@ -145,17 +146,30 @@ class Workflows(Base):
             self.assertIn("share a name", outcome["error"]["message"])
         self.assertIs(self.catches([Order.DoesNotExist], Order.DoesNotExist(), Order.DoesNotExist), True)
 
-    def test_a_lost_field_pauses_the_run_if_a_default_would_hide_the_loss(self):
-        class Declined(Exception):
+    def test_a_lost_field_pauses_only_a_run_that_reads_it(self):
+        class Declined(OSError):
             codes = ()
 
-        error = Declined()
-        error.socket = object()
-        self.assertNotIn("pause", self.outcome(Attempt._fail, error, (Declined,)))
-        error.codes = {51}
-        outcome = self.outcome(Attempt._fail, error, (Declined,))
-        self.assertTrue(outcome["pause"])
-        self.assertIn("field codes", outcome["error"]["message"])
+        class Refused(edri.Failure): ...
+
+        declined, refused = Declined(2, "gone", Path("card")), Refused("refused")
+        declined.codes = declined.details = refused.codes = {51}
+        step = edri.App().step("fail", raises=[Declined, Refused])(lambda: None)
+
+        def read(error, field):
+            async def code():
+                try:
+                    await step()
+                except type(error) as caught:
+                    return getattr(caught, field, "hidden")
+
+            self.play(code)
+            last = self.player.turn(news=[{"seq": 1, "error": encode_failure(as_failure(error, (Declined, Refused)))}])[-1]
+            return last.get("value", last.get("message"))
+
+        self.assertEqual([read(declined, "errno"), read(refused, "type")], [2, "refused"])
+        for error, field in (declined, "codes"), (declined, "filename"), (declined, "details"), (refused, "codes"):
+            self.assertIn(f"has lost its field {field}", read(error, field))
 
     def test_a_step_that_returns_effects_pauses_the_run(self):
         outcome = self.outcome(Attempt._succeed, [edri.Put("k", 1)])

@@ -74,9 +74,9 @@ class Middleware(unittest.TestCase):
                 await flow.child(job, True, id="child")
 
         memo, inherited = {"tenant": "acme", "other": 1}, {"tenant": "acme"}
-        with testing.Cluster(app) as cluster, self.assertLogs("edri") as logs:
+        with self.assertLogs("edri") as logs, testing.Cluster(app) as cluster:
             cluster.result(cluster.client.start(job, False, id="parent", memo=memo))
-        self.assertIn("async middleware inner does not wrap plain", "".join(logs.output))
+        self.assertIn("async middleware inner cannot wrap step plain", "".join(logs.output))
         self.assertEqual(seen[:3], [("plain", "parent", memo), True, "outer ends"])
         self.assertEqual(seen[3:], [("awaiting", "child", inherited), "inner", inherited, "inner ends", "outer ends"])
 
@@ -97,7 +97,7 @@ class Middleware(unittest.TestCase):
         def plain_middleware(work):
             yield from misbehave(work.run if work.name == "plain" else "swallows")
 
-        @app.around
+        @app.around(only_async=True)
         async def async_middleware(work):
             for _ in misbehave(work.run):
                 with suppress(KeyError):
@@ -148,6 +148,48 @@ class Middleware(unittest.TestCase):
             with cluster.client.open_tunnel(edri.Event("opened")) as tunnel:
                 self.assertEqual(list(tunnel), [["tunnel", "opened", True]])
             self.assertRaisesRegex(RuntimeError, "running already", app.around, set_scope)
+
+    def test_an_app_refuses_work_that_an_async_middleware_would_skip(self):
+        async def check_tenant(work):
+            yield
+
+        for kind in "step", "handler":
+            app = edri.App()
+            app.around(check_tenant)
+            app.handler("awaiting", types="asked")(async_handler)
+            (app.step("plain") if kind == "step" else app.handler("plain", types="asked"))(plain_handler)
+            self.assertRaisesRegex(TypeError, f"check_tenant cannot wrap {kind} plain.*only_async", app.run)
+        self.assertRaisesRegex(TypeError, "async def", edri.App().around, set_scope, only_async=True)
+
+    def test_only_async_skips_plain_work(self):
+        app = edri.App()
+
+        @app.around(only_async=True)
+        async def set_async_scope(work):
+            scope.set(work.name)
+            yield
+
+        async def awaiting(_):
+            return [scope.get()]
+
+        app.handler("plain", types="plain")(lambda _: [scope.get()])
+        app.handler("awaiting", types="awaiting")(awaiting)
+        with testing.Cluster(app) as cluster:
+            self.assertEqual([cluster.client.call(edri.Event(name)).data for name in ("plain", "awaiting")], [[None], ["awaiting"]])
+
+    def test_a_plain_mock_may_replace_an_async_step(self):
+        app = edri.App()
+        step = app.step("charge")(async_handler)
+
+        @app.around
+        async def check_tenant(work):
+            yield
+
+        @app.workflow()
+        async def job():
+            return await step(1)
+
+        self.assertEqual(testing.execute(app, job, steps={step: lambda data: "mocked"}), "mocked")
 
     def test_must_be_a_generator(self):
         self.assertRaisesRegex(TypeError, "yields once", edri.App().around, lambda work: None)

@@ -8,10 +8,10 @@ from contextlib import asynccontextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
-from unittest.mock import patch
 
 import edri
 from edri import flow
+from edri._internal.workflows.generators import log_skipped_cleanup
 from playing import Player, brief
 
 if TYPE_CHECKING:
@@ -131,9 +131,10 @@ class Generators(Case):
             return await offers().__anext__()
 
         for code in looped, kept:
-            with patch("edri._internal.warnings.warn._warned", set()) as warned, self.assertLogs("edri") as logs:
+            log_skipped_cleanup.cache_clear()
+            with self.assertLogs("edri") as logs:
                 self.start(code)
-                self.assertFalse(warned)
+                self.assertFalse(logs.output)
                 self.assertEqual(brief(self.player.start()), ["return 9"])
             self.assertRegex(logs.output[0], "workflow it: .* skip the steps in the finally block")
 

@@ -57,7 +57,7 @@ async def catch(name):
     try:
         await fail.with_(timeout=60)(name)
     except edri.Failure as error:
-        fields = [getattr(error, f) for f in ("missing", "lock", "items", "filename", "details") if hasattr(error, f)]
+        fields = [getattr(error, f) for f in ("missing", "items", "filename", "details") if hasattr(error, f)]
         return [isinstance(error, type(ERRORS[name])), str(error), repr(fields)]
 
 

@@ -17,7 +17,7 @@ export async function call<T>(
   const checking = checkOps([{ event }]);
   if (checking) await checking;
   const { judge } = transport;
-  return requesting(wire.encodeEvent(event, source, judge), judge, (encoded) => send(transport, encoded, event.response, options));
+  return requesting(wire.encodeEvent(event, source, judge), (encoded) => send(transport, encoded, event.response, options));
 }
 
 async function send<T>(

@@ -4,7 +4,6 @@ import type { Judge } from "../warnings/judge.js";
 import type { Sessions } from "../sessions.js";
 import type { Transport } from "../transport.js";
 import type { Schedule } from "../types.js";
-import { warn } from "../warnings/warnings.js";
 import { encodeEvent, encodeOp, encodeStart, encodeTime, type Message, nanoseconds } from "../wire.js";
 
 /** Creates a schedule, or replaces its spec. */
@@ -46,17 +45,14 @@ export async function setSchedule(
   }
 }
 
-/** Fires a schedule now. It throws if the action fails, and warns if the overlap policy skips the fire. */
-export async function triggerSchedule(sessions: Sessions, transport: Transport, name: string): Promise<void> {
+/** Fires a schedule now. It throws if the action fails, and returns false if the fire is skipped. */
+export async function triggerSchedule(sessions: Sessions, name: string): Promise<boolean> {
   const { results } = await sessions.commit([{ triggerSchedule: { name } }]);
   const { reason = "" } = results[0].scheduleFired;
-  if (reason === "overlap" || reason === "buffer is full") {
-    const problem = `it did not fire: ${reason}`;
-    warn(transport.judge, "schedule-not-fired", problem, { headline: `schedule ${name}: ${problem}` });
-  } else if (!["", "buffered", "conditions do not hold"].includes(reason)) {
-    const [code, ...cause] = reason.split(": ");
-    throw new EdriError(code, [`the action of schedule ${name} has failed`, ...cause].join(": "));
-  }
+  if (["", "buffered"].includes(reason)) return true;
+  if (["overlap", "buffer is full", "conditions do not hold"].includes(reason)) return false;
+  const [code, ...cause] = reason.split(": ");
+  throw new EdriError(code, [`the action of schedule ${name} has failed`, ...cause].join(": "));
 }
 
 function encodeAction(action: Schedule["action"], source: string, judge: Judge): Message {

@@ -5,11 +5,8 @@
 import { createRequire } from "node:module";
 import process from "node:process";
 import { EdriError, Failure } from "../errors.js";
-import { type Judge, onConsole } from "../warnings/judge.js";
 import { ownURL } from "../location.js";
-import type { Transport } from "../transport.js";
 import type { Delivery } from "../types.js";
-import { warn } from "../warnings/warnings.js";
 import type { Message } from "../wire.js";
 
 /** Names a span, as the headers of W3C Trace Context do. */
@@ -57,13 +54,13 @@ const maxOtherAttributes = 61;
 let loaded: API | null | undefined;
 
 /** Returns the API if the program has registered a provider. */
-function library(judge: Judge): API | undefined {
+function library(): API | undefined {
   if (!(globalThis as Record<symbol, Message | undefined>)[registry]?.trace) return undefined;
-  if (loaded === undefined) loaded = load(judge);
+  if (loaded === undefined) loaded = load();
   return loaded ?? undefined;
 }
 
-function load(judge: Judge): API | null {
+function load(): API | null {
   for (const from of [ownURL, process.argv[1], process.cwd() + "/"]) {
     try {
       return createRequire(from)("@opentelemetry/api") as API;
@@ -71,7 +68,7 @@ function load(judge: Judge): API | null {
       // A linked package does not see the program's modules.
     }
   }
-  warn(onConsole(judge), "traces-off", "traces are off: @opentelemetry/api cannot be loaded; install it beside the program");
+  console.warn("edri: traces are off: @opentelemetry/api cannot be loaded; install it beside the program");
   return null;
 }
 
@@ -163,8 +160,8 @@ export function carryInStarts(ops: Message[], trace: Trace): Message[] {
 }
 
 /** Commits in a span, which is named after the first event or start. A commit without these has none. */
-export function sending<T>(transport: Transport, ops: Message[], commit: (ops: Message[]) => Promise<T>): Promise<T> {
-  const api = library(transport.judge);
+export function sending<T>(ops: Message[], commit: (ops: Message[]) => Promise<T>): Promise<T> {
+  const api = library();
   const items = api ? ops.filter((op) => op.startRun ?? Object.values(op)[0].event) : [];
   if (!api || items.length === 0) return commit(ops);
   const [{ event, type, id }] = Object.values(items[0]);
@@ -183,8 +180,8 @@ export function sending<T>(transport: Transport, ops: Message[], commit: (ops: M
 }
 
 /** Makes a request with an encoded event in a span. */
-export function requesting<T>(event: Message, judge: Judge, send: (event: Message) => Promise<T>): Promise<T> {
-  const api = library(judge);
+export function requesting<T>(event: Message, send: (event: Message) => Promise<T>): Promise<T> {
+  const api = library();
   if (!api) return send(event);
   const attributes = messaging("request", "send", event);
   return inSpan(api, ["request " + event.type, "client", attributes], senderOf(api, event), (trace) =>
@@ -193,13 +190,8 @@ export function requesting<T>(event: Message, judge: Judge, send: (event: Messag
 }
 
 /** Calls a handler in a span, which becomes the trace of the events among its effects. */
-export function processing(
-  subscription: string,
-  { event, attempt }: Delivery,
-  judge: Judge,
-  handle: () => Promise<Message[]>,
-): Promise<Message[]> {
-  const api = library(judge);
+export function processing(subscription: string, { event, attempt }: Delivery, handle: () => Promise<Message[]>): Promise<Message[]> {
+  const api = library();
   if (!api) return handle();
   const cause = traceOf(event.attributes);
   const attributes = messaging("process", "process", event);
@@ -210,8 +202,8 @@ export function processing(
 }
 
 /** Calls the function of a step in a span. */
-export function executing(step: Message, judge: Judge, run: () => unknown): unknown {
-  const api = library(judge);
+export function executing(step: Message, run: () => unknown): unknown {
+  const api = library();
   if (!api) return run();
   const { name, workflow, attempt } = step;
   const attributes = { "edri.step.name": name, "edri.workflow.name": workflow, "edri.run.id": step.run };

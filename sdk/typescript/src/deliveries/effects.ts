@@ -25,7 +25,7 @@ export function handle<T>(
 ): Promise<Message[]> {
   const ids = new Ids(delivery.effectId.slice(subscription.length + 1), delivery.event.position, keys);
   const effects = new Effects(delivery.event, ids, "/subscriptions/" + encodeURIComponent(subscription), judge);
-  return processing(subscription, delivery, judge, () => call(handler, delivery, effects, judge));
+  return processing(subscription, delivery, () => call(handler, delivery, effects, judge));
 }
 
 async function call<T>(handler: Handler<T>, delivery: Delivery<T>, effects: Effects, judge: Judge): Promise<Message[]> {

@@ -240,7 +240,7 @@ export class Attempts {
     const input: unknown = ref ? fromJSON(json) : message.input;
     const work = { name, run, memo };
     const call = () => step.run(input as never, attempt);
-    return executing(message, this.judge, this.around.length > 0 ? () => callInside(this.around, work, call) : call);
+    return executing(message, this.around.length > 0 ? () => callInside(this.around, work, call) : call);
   }
 
   /** Sets the result of a failed attempt. hasWorked says that its function has returned, and may have had effects. */

@@ -13,12 +13,10 @@ export type WarningCode =
   | "lossy-value"
   | "missing-await"
   | "reverse-start"
-  | "schedule-not-fired"
   | "snapshot-skipped"
   | "step-does-not-stop"
   | "step-result-after-shutdown"
   | "step-succeeded-late"
   | "subscription-has-members"
   | "subscription-unreadable"
-  | "traces-off"
   | "unmatched-field";

@@ -14,7 +14,6 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/cmd/edri/internal/payload"
 	"github.com/edri-io/edri/cmd/internal/cli"
-	"github.com/edri-io/edri/internal/base/warnings"
 	"github.com/edri-io/edri/server/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -120,7 +119,7 @@ func changeCommand(a *app.App, ch change) *cobra.Command {
 				return err
 			}
 			if before.ID != "" {
-				a.Warn(warnings.DeletionConsequence, ch.warnings(ctx, c, before)...)
+				a.WarnOperator(ch.warnings(ctx, c, before)...)
 			}
 			return writeRunChanged(a, run, cmp.Or(done, ch.done))
 		})

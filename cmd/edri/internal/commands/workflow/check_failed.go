@@ -9,7 +9,6 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/plural"
-	"github.com/edri-io/edri/internal/base/warnings"
 )
 
 // A check also replays the failed runs that a person may still retry. New code often differs from their
@@ -31,5 +30,5 @@ func warnOfFailedRuns(a *app.App, differences []string) {
 	if more := len(differences) - most; more > 0 {
 		differences = append(differences[:most], fmt.Sprint("failed runs differ from this code in ", plural.Count(more, "more way")))
 	}
-	a.Warn(warnings.FailedRunDiffers, differences...)
+	a.WarnOperator(differences...)
 }

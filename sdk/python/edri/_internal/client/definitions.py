@@ -235,15 +235,17 @@ class DefiningCalls(Base):
         """
         await self._execute({"pauseSchedule": {"name": name, "paused": paused, "note": note}})
 
-    async def trigger_schedule(self, name: str) -> None:
-        """Fires a schedule now, also a paused one. Raises Error if its action fails."""
+    async def trigger_schedule(self, name: str) -> bool:
+        """Fires a schedule now, also a paused one. Raises Error if its action fails.
+
+        Returns False if the overlap policy skips the fire, or if the conditions of the action do not hold.
+        """
         result = await self._execute({"triggerSchedule": {"name": name}})
         reason = result["scheduleFired"].get("reason", "")
-        if reason in ("overlap", "buffer is full"):
-            warn("schedule-not-fired", f"schedule {name} did not fire: {reason}")
-        elif reason not in ("", "buffered", "conditions do not hold"):
+        if reason not in ("", "buffered", "overlap", "buffer is full", "conditions do not hold"):
             code, _, cause = reason.partition(": ")
             raise Error(code, f"the action of schedule {name} has failed" + (cause and f": {cause}"))
+        return reason in ("", "buffered")
 
     async def delete_schedule(self, name: str) -> bool:
         """Deletes a schedule, and reports whether it existed."""

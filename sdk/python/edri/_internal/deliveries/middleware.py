@@ -9,7 +9,6 @@ from typing import Any, TypeVar, Union
 
 from ..._transport import logger
 from ..._values import Recorded
-from ..warnings.warn import warn
 
 T = TypeVar("T")
 
@@ -38,11 +37,7 @@ def call_within(middleware: Sequence[Middleware], work: Work, function: Callable
     if not middleware:
         return function()
     if inspect.isasyncgenfunction(middleware[0]):
-        result = call_within(middleware[1:], work, function)
-        if not inspect.isawaitable(result) and not inspect.isasyncgen(result):  # or else await_within follows
-            skips = f"the async middleware {getattr(middleware[0], '__name__', '')} does not wrap {work.name}"
-            warn("middleware-skipped", f"{skips}, which is not async: define the middleware with plain def", once=True)
-        return result
+        return call_within(middleware[1:], work, function)
     with _Scope(middleware[0](work)):
         return call_within(middleware[1:], work, function)
 

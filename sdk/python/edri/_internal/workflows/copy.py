@@ -28,12 +28,11 @@ from ..runtime.user_lines import place_of_error, with_place
 from ..values.corrections_stored import MARK
 from ..values.encode import encode_input, encode_public, to_json
 from ..values.pydantic_unset import keeping_unset
-from ..warnings.warn import warn_here
 from .branches import Branches
 from .cleanup import CHANGE
 from .definitions import Step, Workflow, present
 from .futures import Task
-from .generators import CLOSES
+from .generators import CLOSES, log_skipped_cleanup
 from .guard import guard_thread, unguard_thread
 from .large_inputs import LARGE_INPUTS
 from .loop import Loop
@@ -196,15 +195,11 @@ class Copy(Loop):
         return bool(self._closing or self.generators.first_unused(self.current_task())) and self._may_close_generators()
 
     def _may_close_generators(self) -> bool:
-        """Call it only if a generator needs closing. It warns if the run's history does not allow that."""
+        """Call it only if a generator needs closing. It logs if the run's history does not allow that."""
         if self.adopts(CLOSES):
             return True
         if self.is_playing():
-            warn_here(
-                "generator-not-closed",
-                f"workflow {self.start['workflow']}: runs from an earlier release skip the steps in the finally block "
-                "of an unfinished async generator; check whether these runs need a manual cleanup"
-            )
+            log_skipped_cleanup(self.start["workflow"])
         return False
 
     async def _close_generators(self) -> None:

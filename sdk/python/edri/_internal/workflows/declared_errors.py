@@ -19,7 +19,6 @@ from ..operations.failures import RECORDED, decode_failure, describe, encode_fai
 from ..values.encode import from_json, to_json
 from ..values.from_plain import from_plain, hints
 from ..values.refusals import Unsendable, refuse
-from ..warnings.warn import warn
 from .turns import TurnLoop
 
 Classes = tuple[type[Exception], ...]
@@ -84,7 +83,7 @@ def checked_classes(raises: Sequence[type[Exception]]) -> Classes:
     for cls in raises:
         if not (isinstance(cls, type) and issubclass(cls, Exception)) or cls in (Exception, Failure):
             raise TypeError(f"raises has {cls!r}: list specific exception classes")
-        _with_failure(cast(Any, cls))
+        _with_failure(cast(Any, cls), ())
     if len({cls.__name__ for cls in raises}) < len(set(raises)):
         raise TypeError("raises has two classes with one name, which a history cannot tell apart")
     return tuple(raises)
@@ -94,13 +93,12 @@ def as_failure(error: BaseException, raises: Classes) -> Failure:
     """Returns the final failure that records a declared exception. Raises Unsendable if it would arrive changed."""
     cls: Any = type(error)
     fields = {}
+    lost = []
     for name, value in _fields(error):
         if _comes_back(value, _hints(cls).get(name, Any)):
             fields[name] = value
-        elif _has_default(cls, name, value):
-            raise Unsendable(f"its field {name} would arrive with the class's default: annotate the field, or {_REMEDY}")
         else:
-            warn("error-field-lost", f"the workflow gets {cls.__name__} without its field {name}: annotate it, or {_REMEDY}")
+            lost.append(name)
     encoded = encode_failure(error)
     names = [base.__name__ for base in cls.__mro__[: cls.__mro__.index(Exception)]]
     arrives = _class_named(names, raises)
@@ -112,6 +110,8 @@ def as_failure(error: BaseException, raises: Classes) -> Failure:
         "fields": fields,
         "details": encoded.get("details"),
     }
+    if lost:
+        declared["lost"] = lost
     return Failure(encoded["type"], encoded["message"], {_DECLARED: declared}, final=True)
 
 
@@ -122,12 +122,6 @@ def _fields(error: BaseException) -> Iterator[tuple[str, Any]]:
         for name, member in vars(cls).items():  # slots, and such as errno
             if isinstance(member, MemberDescriptorType) and not name.startswith("__") and hasattr(error, name):
                 yield name, getattr(error, name)
-
-
-def _has_default(cls: type, name: str, value: Any) -> bool:
-    """Reports whether code would read another value without noticing. Reading any other lost field raises AttributeError."""
-    default = getattr(cls, name, value)
-    return default is not value and not hasattr(default, "__get__")
 
 
 def _comes_back(value: Any, hint: Any) -> bool:
@@ -155,13 +149,16 @@ def _rebuild(error: Message, declared: Message, raises: Classes) -> Exception:
     cls = _class_named(declared.get("classes", ()), raises)
     if cls is None:
         return failure
+    lost = tuple(declared.get("lost", ()))
     builtin: Any = next(base for base in _layouts(cls) if base.__module__ == "builtins")
     try:
-        rebuilt: Exception = builtin.__new__(_with_failure(cls))
+        rebuilt: Exception = builtin.__new__(_with_failure(cls, lost))
     except TypeError:
         refuse(f"the SDK cannot rebuild {cls.__qualname__}, so the workflow cannot catch it by class: {_REMEDY}")
         raise
     vars(rebuilt).update(vars(failure), **{RECORDED: failure})
+    if "details" in lost:
+        del vars(rebuilt)["details"]  # the Failure's details would pass for the field
     object.__setattr__(rebuilt, "args", tuple(declared.get("args", ())))
     for name, value in declared.get("fields", {}).items():
         # If the class has changed, ValueError pauses the run.
@@ -191,9 +188,27 @@ def _layouts(cls: type | None) -> Iterator[type]:
         cls = cls.__base__
 
 
+class _LostField:
+    """Pauses the run if its code reads a field that the history could not store. Most code never reads such a field."""
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+
+    def __get__(self, error: object, cls: type) -> Any:
+        if error is None:
+            return self
+        message = (
+            f"the step's error {cls.__name__} has lost its field {self._name}: do not read the field; "
+            "or annotate it, keep its JSON within 64 KiB, and reset the run"
+        )
+        refuse(message)
+        raise Unsendable(message)  # also in a replay; getattr with a default would hide an AttributeError
+
+
 @functools.cache
-def _with_failure(cls: Any) -> Any:
+def _with_failure(cls: Any, lost: tuple[str, ...]) -> Any:
+    members: dict[str, Any] = {"__module__": cls.__module__, RECORDED: None, **{name: _LostField(name) for name in lost}}
     if issubclass(cls, Failure):
-        return cls
-    members = {"__module__": cls.__module__, "__str__": lambda self: vars(self)[RECORDED].message, RECORDED: None}
+        return type(cls)(cls.__name__, (cls,), members) if lost else cls
+    members["__str__"] = lambda self: vars(self)[RECORDED].message
     return type(cls)(cls.__name__, (cls, Failure), members)

@@ -13,12 +13,26 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import suppress
+from functools import cache
 from typing import Any, NamedTuple
 
+from ..._transport import logger
 from ..runtime.interpreter import is_only_in, is_unfinished, needs_closing
+from ..runtime.outside_workflow import outside_workflow
 
 CLOSES = "edri.generators"
 """The change by which a run closes them. Without it, they end with their copy, and cannot begin any work."""
+
+
+@cache
+def log_skipped_cleanup(workflow: str) -> None:
+    """Tells the operator once for each workflow that it has runs without CLOSES."""
+    outside_workflow(
+        logger.warning,
+        "workflow %s: runs from an earlier release skip the steps in the finally block of an unfinished async generator; "
+        "check whether these runs need a manual cleanup",
+        workflow,
+    )
 
 
 class _Kept(NamedTuple):
