@@ -11,7 +11,7 @@
 //
 // search.js replaces the ranking of mdBook's search, so that a reader can type a whole question. It
 // weighs headings most, and knows the similar terms in synonyms.js. If a question does not find its
-// answer, first put the reader's words into a heading, a first sentence or the FAQ. Then add
+// answer, first put the reader's words into a heading or a first sentence. Then add
 // the question to testdata/questions.txt, which a test searches for in the built site.
 //
 // For make generate, it writes the pages of docs/incidents for the console. So an alarm's page is
