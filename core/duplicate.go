@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/core/internal/heads"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/log"
 )
 
 // Duplicate returns what Tx.Append would find for an event, without appending it: the position of the event that it
@@ -26,6 +27,25 @@ func (t *Tx) Duplicate(stream string, h *event.Header, encoded []byte) (event.Po
 		return 0, err
 	}
 	return first, nil
+}
+
+// RecentEqual returns the readable event in the deduplication window that has the same source, id and content as the
+// given event. It returns nil if there is none. Do not call it in apply.
+func (v *View) RecentEqual(h *event.Header) (*log.Record, error) {
+	f := h.Fingerprint()
+	for _, p := range v.recent.Candidates(codec.IDOf(&f)) {
+		r, err := v.journal.Get(p)
+		if code := event.CodeOf(err); code == event.CodeCompacted || code == event.CodeNotFound {
+			continue // the event is deleted, or newer than the view
+		}
+		if err != nil {
+			return nil, err
+		}
+		if stored, err := event.ScanHeader(r.Event); err != nil || stored.Fingerprint() == f {
+			return &r, err
+		}
+	}
+	return nil, nil
 }
 
 // isDuplicate reports whether an append repeats a stored event with the same source and id. It takes the new event's

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core/internal/archived"
+	"github.com/edri-io/edri/core/internal/dedup"
 	"github.com/edri-io/edri/core/internal/heads"
 	"github.com/edri-io/edri/core/internal/members"
 	"github.com/edri-io/edri/core/internal/rows"
@@ -44,6 +45,7 @@ type View struct {
 	mux     *Mux
 	state   *store.View
 	journal *log.View
+	recent  *dedup.Index // is not part of the snapshot
 }
 
 // A View has the methods of these readers. The aliases give the embedded fields different names.
@@ -60,7 +62,7 @@ func (c *State) View() *View {
 	defer c.publishing.Unlock()
 	state, t := c.db.View(), &c.applier.tables
 	return &View{
-		Meta: *c.published.Load(), tables: t, mux: c.applier.mux, state: state, journal: c.journal.View(),
+		Meta: *c.published.Load(), tables: t, mux: c.applier.mux, state: state, journal: c.journal.View(), recent: c.applier.recent,
 		streamReader: heads.NewReader(state, t), sessionReader: sessions.NewReader(state, t),
 		memberReader: members.NewReader(state, t), archiveReader: archived.NewReader(state, t),
 	}

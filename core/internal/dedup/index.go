@@ -1,6 +1,8 @@
 package dedup
 
 import (
+	"sync"
+
 	"github.com/edri-io/edri/core/internal/codec"
 	"github.com/edri-io/edri/core/internal/rows"
 	"github.com/edri-io/edri/event"
@@ -9,7 +11,11 @@ import (
 // Index finds an event by its id among the recent events, and among the events of the current commit.
 //
 // A commit stages its events. They join the recent events only if the commit takes effect (Merge).
+//
+// Any goroutine may call Candidates. The other methods are for the goroutine that applies commits.
 type Index struct {
+	changing sync.Mutex // held while the window changes, and during Candidates
+
 	table  rows.Table
 	window window
 	staged staged
@@ -40,6 +46,13 @@ func (x *Index) Find(id codec.EventID) (event.Position, event.Fingerprint, error
 	return event.Position(position), found, err
 }
 
+// Candidates returns the positions of the recent events that may have the given id. The caller must compare the events.
+func (x *Index) Candidates(id codec.EventID) []event.Position {
+	x.changing.Lock()
+	defer x.changing.Unlock()
+	return x.window.candidates(id)
+}
+
 // Stage adds the commit's next event. If a purged event has the same id, pass its position (earlier). Otherwise pass 0.
 func (x *Index) Stage(f *event.Fingerprint, earlier event.Position) { x.staged.add(f, earlier) }
 
@@ -54,6 +67,8 @@ func (x *Index) Discard() { x.staged.reset() }
 
 // Merge adds the commit's events to the recent events.
 func (x *Index) Merge() {
+	x.changing.Lock()
+	defer x.changing.Unlock()
 	for i := range x.staged.list {
 		x.window.add(&x.staged.list[i], uint64(x.staged.earlier[i]))
 		x.fingerprints = x.staged.list[i].AppendTo(x.fingerprints)
@@ -65,7 +80,15 @@ func (x *Index) Merge() {
 func (x *Index) Floor() uint64 { return x.window.floor }
 
 // SetSize changes the number of recent events. A larger size does not bring older events back.
-func (x *Index) SetSize(size uint64) { x.window.setSize(size) }
+func (x *Index) SetSize(size uint64) {
+	x.changing.Lock()
+	defer x.changing.Unlock()
+	x.window.setSize(size)
+}
 
 // Close forgets the recent events, and frees their memory.
-func (x *Index) Close() { x.window.close() }
+func (x *Index) Close() {
+	x.changing.Lock()
+	defer x.changing.Unlock()
+	x.window.close()
+}

@@ -115,6 +115,20 @@ func (w *window) find(id codec.EventID) (uint64, event.Fingerprint, error) {
 	}
 }
 
+// candidates is like find, but reads no stored hashes. So it also returns the other events with the same tag.
+func (w *window) candidates(id codec.EventID) (positions []event.Position) {
+	if w.index == nil {
+		return nil
+	}
+	tag := binary.LittleEndian.Uint32(id[:])
+	for i := w.home(tag); w.index[i].place != 0; i = w.next(i) {
+		if w.index[i].tag == tag {
+			positions = append(positions, event.Position(w.position(w.index[i].place)))
+		}
+	}
+	return positions
+}
+
 // prefetch loads index slots into the CPU cache: the slots for the commits' events, and the slots of the old events
 // that they will evict. The index is far larger than the cache. In this tight loop the cache misses overlap, whereas
 // during apply the CPU would wait for each miss separately.

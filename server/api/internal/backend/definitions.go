@@ -48,3 +48,9 @@ func (d *definitions) Subscription(name string) []byte {
 	subscription, _, _ := router.SubscriptionOf(v, name) // without it, each setting counts as new
 	return subscription.Wire
 }
+
+func (d *definitions) RepeatsPlainID(later []byte) bool {
+	node := d.service.Config.Node
+	repeats, err := cron.RepeatsPlainID(node.View, later, node.Now())
+	return repeats && err == nil // the node's checks refuse a malformed operation
+}

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Stored has the definitions that the node knows, as far as the caller may change them.
+// Stored has the delayed events that the node knows, and the definitions as far as the caller may change them.
 type Stored interface {
 	// Schedule returns the encoded edri.v1.ScheduleSpec, or nil, and how often the schedule has fired.
 	Schedule(name string) (spec []byte, fired uint64)
@@ -16,6 +16,8 @@ type Stored interface {
 	Subscription(name string) []byte
 	// CheckWhere refuses a where that misreads the stored events. The subscription has only its name and its selection.
 	CheckWhere(s *event.Subscription) error
+	// RepeatsPlainID is cron.RepeatsPlainID, for an encoded edri.v1.AppendLater.
+	RepeatsPlainID(later []byte) bool
 }
 
 func defines(op uint32) bool {

@@ -9,6 +9,7 @@
 //	a start with the policy USE             same_workflow, also in a schedule or a new target
 //	an update of a run                      same_name
 //	a subscription without on_loss          on_loss is alarm
+//	a repeat of an event with a plain id    no id_per_time; see cron.RepeatsPlainID
 //
 // The package also refuses definitions that are certainly mistakes. It compares them with the node's own state, which may
 // lack a change of the same moment.

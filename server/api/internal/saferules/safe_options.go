@@ -16,6 +16,7 @@ const (
 	startConflict         = 6
 	startSameWorkflow     = 17
 	updateSameName        = 20
+	laterIDPerTime        = 4
 
 	transactionCompare = 1
 	keyOpGet           = 3
@@ -48,6 +49,7 @@ type contents struct {
 	isAdvance   bool // a run's; the rules of that run have chosen the options
 	completable bool // an operation has a function in completerOf
 	defines     bool
+	delays      bool
 }
 
 func contentsOf(commit []byte) (c contents) {
@@ -73,6 +75,7 @@ func contentsOf(commit []byte) (c contents) {
 			c.changes = true
 			c.completable = c.completable || completerOf(op.Number) != nil
 			c.defines = c.defines || defines(op.Number)
+			c.delays = c.delays || op.Number == ops.AppendLater
 		}
 	}
 	return c
@@ -89,13 +92,16 @@ func writesKeys(transaction []byte) bool {
 }
 
 // Complete returns an encoded edri.v1.Commit with the safe options, or the reason why it is refused. It does not change
-// the given bytes, and allocates nothing for a commit that needs no option.
+// the given bytes, and allocates nothing for a commit that needs no option and has no delayed event.
 func Complete(commit []byte, stored Stored) ([]byte, error) {
 	c := contentsOf(commit)
 	if c.defines {
 		if err := checkDefinitions(commit, stored); err != nil {
 			return nil, err
 		}
+	}
+	if c.delays {
+		commit = keepPlainIDs(commit, stored)
 	}
 	guardsDuplicates := c.appends && c.changes && !c.each && !c.isEffects
 	if c.isAdvance || !guardsDuplicates && !c.completable {
@@ -112,6 +118,23 @@ func Complete(commit []byte, stored Stored) ([]byte, error) {
 		}
 		return op
 	}), nil
+}
+
+// keepPlainIDs removes id_per_time from each delayed event that repeats one with a plain id.
+func keepPlainIDs(commit []byte, stored Stored) []byte {
+	return wire.Rewrite(commit, commitOps, func(op []byte) []byte {
+		if later := wire.Find(op, ops.AppendLater); later.Number == 0 || !stored.RepeatsPlainID(later.Bytes) {
+			return op
+		}
+		return wire.Rewrite(op, ops.AppendLater, func(later []byte) (plain []byte) {
+			for f := wire.Walk(later); f.Next(); {
+				if f.Number != laterIDPerTime {
+					plain = f.Append(plain)
+				}
+			}
+			return plain
+		})
+	})
 }
 
 // completerOf returns the function that sets the options of an operation, or nil.

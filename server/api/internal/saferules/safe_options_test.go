@@ -40,6 +40,8 @@ func (s stored) Subscription(name string) []byte { return map[string][]byte{"old
 
 func (stored) CheckWhere(*event.Subscription) error { return nil }
 
+func (stored) RepeatsPlainID([]byte) bool { return false }
+
 var nothingStored saferules.Stored = stored{}
 
 // The node adds the text between « and » to each commit.
