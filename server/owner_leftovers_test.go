@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/config"
@@ -241,4 +242,43 @@ func TestDeadLettersOfPurgedEventsCountOnlyIfTheyHoldEventsBack(t *testing.T) {
 	g.shows("2 3", dead)
 	must[client.OwnerErasure](t)(g.admin.Owner("customer/a").Erase(g.ctx, client.RefuseOpenRuns))
 	g.shows("1 3", dead)
+}
+
+func TestAnErasureTakesTheBlobOfAGrandchildFromBeforeTheUpgrade(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	cfg := single(t)
+	cfg.HoldFeatureLevel = true
+	g := newGateOf(t, cfg)
+	leaf := workflows.Define("leaf", 1, func(_ workflows.Context, in string) (string, error) { return in, nil })
+	child := workflows.Define("child", 1, func(ctx workflows.Context, in string) (string, error) {
+		return leaf.RunChild(ctx, in, workflows.ChildOptions{ID: "leaf-" + in})
+	})
+	parent := workflows.Define("parent", 1, func(ctx workflows.Context, in string) (string, error) {
+		return child.RunChild(ctx, in, workflows.ChildOptions{ID: "child-" + in})
+	})
+	stop := g.workAs(access.Admin, parent, child, leaf)
+	names := []string{"a", "b"}
+	for _, name := range names {
+		must[string](t)(g.startFlow(parent, "customer/"+name, name).Result(g.ctx))
+	}
+	stop()
+	cfg.HoldFeatureLevel = false
+	g.restartWith(cfg, Options{})
+	await(g.ctx, t, "the new level", func() bool { return must[client.Status](t)(g.admin.Status(g.ctx)).FeatureLevel >= feature.Owners })
+	must[client.Retention](t)(g.admin.SetRetention(g.ctx, client.RetentionChange{KeepRunHistory: new(false)}))
+	blobs := map[string]string{}
+	for _, name := range names {
+		blobs[name] = must[client.Blob](t)(g.admin.PutBlob(g.ctx, "leaf-"+name, strings.NewReader(name), client.BlobOptions{})).ID
+		for _, id := range []string{"leaf-", "child-", "customer/"} {
+			g.fine(g.admin.DeleteRun(g.ctx, client.RunID{ID: id + name}))
+		}
+	}
+	g.awaitCount(0, client.Query{StreamPrefix: event.RunStreamPrefix}) // so only its claim leads to a blob
+
+	must[client.OwnerErasure](t)(g.admin.Owner("customer/a").Erase(g.ctx, client.RefuseOpenRuns))
+	g.wantBlob(g.admin, blobs["b"], []byte("b"))
+	if u := must[client.BlobUsage](t)(g.admin.BlobUsage(g.ctx)); u.Blobs != 1 {
+		t.Errorf("%d blobs are left, want only that of customer/b", u.Blobs)
+	}
 }

@@ -9,7 +9,8 @@
 //
 // Each step begins with a search of the state and the journal (find.go), and deletes what it has found (lead_delete.go).
 // So a new leader needs no cursor. Data by which other data is found is deleted last: a request after its response, and a
-// run after its children. Only the ids of runs outside the prefix would be lost that way, so the row stores them first.
+// run after its children. A step may write output after its run is deleted. The leader remembers the runs for that, and a
+// new leader takes the late output of all deleted runs instead (erasedRuns).
 //
 // The search has the cluster's rights, because a list silently omits what its caller may not read. The rights of the
 // principal who started the erasure are checked against the result, before each step.

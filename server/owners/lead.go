@@ -61,16 +61,26 @@ type progress struct {
 	heldUp   int64           // since when the erasure waits for handlers, or 0
 	canceled map[uint64]bool // the numbers of runs
 	waiting  int64           // since when the erasure waits for the disks, or 0
+	erased   *erasedRuns     // outlasts a repeated request
+}
+
+func newProgress(erased *erasedRuns) *progress {
+	return &progress{canceled: map[uint64]bool{}, erased: erased}
 }
 
 // Lead works on the open erasures until ctx ends.
 func (l Leader) Lead(ctx context.Context) error {
 	defer l.Blocked(nil)
+	inherited, err := l.open()
+	if err != nil {
+		return err
+	}
 	known := map[string]*progress{}
+	for _, e := range inherited {
+		known[e.Owner] = newProgress(&erasedRuns{ids: map[uint64]string{}, isPartial: true})
+	}
 	for timing.Sleep(ctx, stepPause) == nil {
-		v := l.Node.View()
-		open, err := openErasures(v)
-		v.Close()
+		open, err := l.open()
 		if err != nil {
 			return err
 		}
@@ -79,13 +89,22 @@ func (l Leader) Lead(ctx context.Context) error {
 	return nil
 }
 
+func (l Leader) open() ([]*Erasure, error) {
+	v := l.Node.View()
+	defer v.Close()
+	return openErasures(v)
+}
+
 func (l Leader) stepAll(ctx context.Context, open []*Erasure, known map[string]*progress) map[string]*progress {
 	kept := map[string]*progress{}
 	var blocked []*Erasure
 	for _, e := range open {
 		p := known[e.Owner]
-		if p == nil || p.revision != e.revision {
-			p = &progress{canceled: map[uint64]bool{}}
+		switch {
+		case p == nil:
+			p = newProgress(&erasedRuns{ids: map[uint64]string{}})
+		case p.revision != e.revision:
+			p = newProgress(p.erased)
 		}
 		if !time.Now().Before(p.next) && l.Node.Paused() == nil {
 			l.try(ctx, e, p)
@@ -150,9 +169,10 @@ func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs f
 	if err := needs(found.Rights()...); err != nil {
 		return err
 	}
+	d := deleter{l.Node, found, p.erased}
 	// One round is needed even if nothing is found: responses may outlast the events that lead to them.
 	if found.isEmpty() && p.rounds > 0 {
-		if err := (deleter{l.Node, found}).purgeLateOutput(ctx, e.Started); err != nil {
+		if err := d.purgeLateOutput(ctx, e.Started, l.Node.Now()); err != nil {
 			return err
 		}
 		v = l.Node.View() // an erasure of the disks counts only if it began after that purge
@@ -166,7 +186,6 @@ func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs f
 	if err := l.record(ctx, e, found, unfound); err != nil {
 		return err
 	}
-	d := deleter{l.Node, found}
 	if err := d.deleteSources(ctx); err != nil {
 		return err
 	}

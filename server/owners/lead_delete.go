@@ -30,8 +30,16 @@ const (
 
 // deleter deletes what a search has found. The bodies of its operations are the edri.v1 messages with the same names.
 type deleter struct {
-	node  Node
-	found *Found
+	node   Node
+	found  *Found
+	erased *erasedRuns
+}
+
+// erasedRuns is the leader's memory of the runs outside the prefix whose data it has purged. Nothing else leads to the
+// output that their steps write afterwards.
+type erasedRuns struct {
+	ids       map[uint64]string // by the numbers of the runs
+	isPartial bool              // an earlier leader may have purged more
 }
 
 // proposeEach commits an operation for each item, in any order. It ignores items that are gone, and runs that have
@@ -136,8 +144,15 @@ func (d deleter) deleteRuns(ctx context.Context) error {
 		positions = append(positions, some...)
 		return err
 	}
-	for _, runs := range d.found.outside(slices.Concat(d.found.runs, d.found.deleted)) {
-		if err := collect(func(v *core.View) ([]event.Position, error) { return engine.EndedRunData(v, runs) }); err != nil {
+	for id, runs := range d.found.outside(slices.Concat(d.found.runs, d.found.deleted)) {
+		err := collect(func(v *core.View) ([]event.Position, error) {
+			data, numbers, err := engine.EndedRunData(v, runs)
+			for _, number := range numbers {
+				d.erased.ids[number] = id
+			}
+			return data, err
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -187,19 +202,34 @@ func (d deleter) deleteNewestFirst(ctx context.Context, chosen func(engine.Run) 
 	return nil
 }
 
-// purgeLateOutput purges the output that steps have written since the erasure began, for runs whose history is gone.
-func (d deleter) purgeLateOutput(ctx context.Context, began int64) error {
+// purgeLateOutput purges the output that the steps of erased runs have written since the erasure began.
+func (d deleter) purgeLateOutput(ctx context.Context, began, now int64) error {
 	v := d.node.View()
-	from, err := v.Journal().Since(began - int64(time.Minute)) // another node's clock has given that time
-	var late []event.Position
-	if err == nil {
-		late, err = engine.LateOutput(v, from)
-	}
+	late, err := d.erased.lateOutput(v, began, now)
 	v.Close()
 	if err != nil {
 		return err
 	}
 	return d.purge(ctx, late, nil)
+}
+
+// lateOutput leaves the late output of other deleted runs to the engine, which waits for its subscribers. A new leader
+// cannot tell whose such output is. So it waits for the subscribers itself, and then takes all of it.
+func (r *erasedRuns) lateOutput(v *core.View, began, now int64) ([]event.Position, error) {
+	from, err := v.Journal().Since(began - int64(time.Minute)) // another node's clock has given that time
+	if err != nil {
+		return nil, err
+	}
+	own, others, err := engine.LateOutput(v, from, r.ids)
+	if !r.isPartial || len(others) == 0 || err != nil {
+		return own, err
+	}
+	held, err := engine.IsHeld(v, others, now)
+	if held && err == nil {
+		err = event.Errorf(event.CodeCheckFailed,
+			"a subscription or link has not received the late output of a deleted run, which may be the owner's; let it catch up to position %d", others[len(others)-1])
+	}
+	return slices.Concat(own, others), err
 }
 
 // deleteKeys keeps the events that report the deletions, because watchers would otherwise keep the values.

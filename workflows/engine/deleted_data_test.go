@@ -255,8 +255,30 @@ func TestLateOutputFindsWhatWasWrittenBetweenASearchAndItsPurge(t *testing.T) {
 	p.Enqueue(ops.PurgeRunData, searched, func(*event.Error) {})
 	v := p.Core.View()
 	defer v.Close()
-	if got, err := retention.LateOutput(v, 1); err != nil || len(got) != 1 || got[0] != want {
+	if _, got, err := retention.LateOutput(v, 1, nil); err != nil || len(got) != 1 || got[0] != want {
 		t.Errorf("got %v and %v, want position %d", got, err, want)
+	}
+}
+
+func TestLateOutputKnowsTheCallersRunsByTheirNumbers(t *testing.T) {
+	t.Parallel()
+	p, _ := setupNewCluster(t)
+	p.Apply(core.SettingCommit(core.SettingKeepRunHistory, 1, 0))
+	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	p.endAndDelete("o-1")
+	p.Apply(core.PurgeCommit("run/o-1", 3, p.Core.Meta().Mark.Last, 0))
+	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	for _, id := range []string{"imported", "o-1"} {
+		e := runoutput.Data{Origin: runoutput.Origin{Run: number, History: []runoutput.Range{{1, 1}}}, Try: id}.Part()
+		p.Must(appendEvent(run.OutputStream(id), cloudEvent(e.ID, e.Type, "", string(e.Data))))
+	}
+	want := p.Core.Meta().Mark.Last
+	p.output("o-1", 3, "open")
+	v := p.Core.View()
+	defer v.Close()
+	own, others, err := retention.LateOutput(v, 1, map[uint64]string{number: "o-1"})
+	if err != nil || len(own) != 1 || own[0] != want || len(others) != 0 {
+		t.Errorf("got %v, %v and %v, want only position %d as its own", own, others, err, want)
 	}
 }
 

@@ -30,14 +30,21 @@ func DeletedRunData(v *core.View, id string) ([]event.Position, error) {
 }
 
 // LateOutput returns the output from a position on whose history is purged. Call it after a purge of DeletedRunData or
-// EndedRunData, because a step may have written more since that search.
-func LateOutput(v *core.View, from event.Position) ([]event.Position, error) {
-	return retention.LateOutput(v, from)
+// EndedRunData, because a step may have written more since that search. It takes the ids of the purged runs by their
+// numbers, and returns their output (own) apart from that of other runs.
+func LateOutput(v *core.View, from event.Position, runs map[uint64]string) (own, others []event.Position, _ error) {
+	return retention.LateOutput(v, from, runs)
+}
+
+// IsHeld reports whether a reader, such as a subscription, needs one of some events and may still hold it. The current
+// time (now) is in nanoseconds since 1970.
+func IsHeld(v *core.View, positions []event.Position, now int64) (bool, error) {
+	return retention.IsHeld(v, positions, now)
 }
 
 // EndedRunData is like DeletedRunData, for some ended runs with one id. It includes the deleted runs that they continue,
-// retry or reset, and no other run with the id.
-func EndedRunData(v *core.View, runs []Run) ([]event.Position, error) {
+// retry or reset, and no other run with the id. It also returns the numbers of all these runs.
+func EndedRunData(v *core.View, runs []Run) ([]event.Position, []uint64, error) {
 	states := make([]run.Run, len(runs))
 	for i, r := range runs {
 		states[i] = r.Run

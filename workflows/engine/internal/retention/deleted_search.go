@@ -39,6 +39,8 @@ type dataSearch struct {
 	// maxOutput is how many output events the search takes. If it leaves any, then partial is true.
 	maxOutput int
 	partial   bool
+	// onlyRuns, if it is set, has the sorted numbers of the family's runs. The search then takes all their output, and no other.
+	onlyRuns []uint64
 
 	own, output, requests, responses []event.Position // own is the history
 	related                          core.Related
@@ -251,14 +253,17 @@ func (s *dataSearch) searchOrphans() error {
 //
 // The search ends at the id's next history that is not purged yet, so that a long chain of runs does not read its whole
 // output for each run. A step may write after that. The search of that next run takes such late output.
+// An owner's erasure cannot wait for that, so with onlyRuns the search reads to the end.
 func (s *dataSearch) searchOutput() error {
 	q := log.Query{Stream: run.OutputStream(s.id), Types: []string{runoutput.TypePart, runoutput.TypeDone}, From: s.first, To: s.view.Mark.Last}
-	err := s.each(s.view.Journal(), log.Query{Stream: run.HistoryStream(s.id), From: s.end + 1, To: q.To}, func(next *log.Record) (bool, error) {
-		q.To = next.Position
-		return false, nil
-	})
-	if err != nil {
-		return err
+	if s.onlyRuns == nil {
+		err := s.each(s.view.Journal(), log.Query{Stream: run.HistoryStream(s.id), From: s.end + 1, To: q.To}, func(next *log.Record) (bool, error) {
+			q.To = next.Position
+			return false, nil
+		})
+		if err != nil {
+			return err
+		}
 	}
 	return s.each(s.view.Journal(), q, func(rec *log.Record) (bool, error) {
 		e, err := event.DecodeEvent(rec.Event)
@@ -269,7 +274,7 @@ func (s *dataSearch) searchOutput() error {
 		if !ok {
 			return true, nil
 		}
-		if gone, err := s.isGone(d.Origin.History[0][0]); !gone || err != nil {
+		if gone, err := s.isGone(d.Origin); !gone || err != nil {
 			return true, err
 		}
 		if s.partial = len(s.output) == s.maxOutput; !s.partial {
@@ -279,10 +284,15 @@ func (s *dataSearch) searchOutput() error {
 	})
 }
 
-// isGone reports whether the history that begins at a revision is the family's, is deleted, or is due.
-func (s *dataSearch) isGone(start event.Revision) (bool, error) {
+// isGone reports whether the history that some output belongs to is the family's, is deleted, or is due.
+func (s *dataSearch) isGone(origin runoutput.Origin) (bool, error) {
+	start := origin.History[0][0]
 	if s.has(start) {
 		return true, nil
+	}
+	if s.onlyRuns != nil {
+		_, isOwn := slices.BinarySearch(s.onlyRuns, origin.Run)
+		return isOwn, nil
 	}
 	p, err := startOfHistory(s.view, run.HistoryStream(s.id), start)
 	if p == 0 || err != nil {

@@ -2,6 +2,7 @@ package retention
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,8 +14,8 @@ import (
 )
 
 // EndedRunData is like DeletedRunData, for some ended runs with one id. It includes the deleted runs that
-// they continue, retry or reset, and no other run with the id.
-func EndedRunData(v *core.View, runs []run.Run) ([]event.Position, error) {
+// they continue, retry or reset, and no other run with the id. It also returns the numbers of all these runs.
+func EndedRunData(v *core.View, runs []run.Run) (positions []event.Position, found []uint64, _ error) {
 	f := family{id: runs[0].ID, first: v.Mark.Last, through: v.Mark.Last}
 	numbers := map[string]bool{}
 	for _, r := range runs {
@@ -29,7 +30,7 @@ func EndedRunData(v *core.View, runs []run.Run) ([]event.Position, error) {
 		rec := r.Record()
 		h, err := event.ScanHeader(rec.Event)
 		if err != nil && v.Journal().CheckShown(&rec) == nil { // otherwise the event is erased
-			return nil, err
+			return nil, nil, err
 		}
 		// The id of a history event begins with the number of its run.
 		if number, _, _ := strings.Cut(string(h.ID), "/"); number == "" || !numbers[number] {
@@ -49,9 +50,16 @@ func EndedRunData(v *core.View, runs []run.Run) ([]event.Position, error) {
 		}
 	}
 	if err := r.Err(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	s := newDataSearch(v, f, math.MaxInt)
 	s.related.Thorough = true
-	return s.all()
+	for text := range numbers {
+		if number, err := strconv.ParseUint(text, 10, 64); err == nil { // a first run continues none
+			s.onlyRuns = append(s.onlyRuns, number)
+		}
+	}
+	slices.Sort(s.onlyRuns)
+	positions, err := s.all()
+	return positions, s.onlyRuns, err
 }

@@ -23,6 +23,10 @@ var checkedKey = []byte{rows.KindDeleted, familyDue + 1}
 type lateOutput struct {
 	checked event.Position // is ahead of the stored position
 	unsaved int            // the events that a new leader would read again
+
+	// Only LateOutput uses these fields. The search adds the output of ownRuns to own, instead of returning it.
+	ownRuns map[uint64]string
+	own     []event.Position
 }
 
 // next is like Sweep.Next. No purge of a history may be under way, because output that it has missed would pass the check.
@@ -41,7 +45,7 @@ func (l *lateOutput) next(v *core.View, now int64) (body []byte, more bool, _ er
 	l.checked, more = through, through < v.Mark.Last
 	if len(late.positions) > 0 {
 		l.checked = late.positions[0] - 1 // until the purge is committed
-		if held, err := isHeld(v, late.positions, now); held || err != nil {
+		if held, err := IsHeld(v, late.positions, now); held || err != nil {
 			return nil, false, err
 		}
 	} else if l.unsaved < core.MaxPurgeList {
@@ -57,15 +61,17 @@ func (l *lateOutput) next(v *core.View, now int64) (body []byte, more bool, _ er
 
 // LateOutput returns the output from a position on whose history is purged. Another job that purges histories calls it
 // afterwards, because the sweep may have passed output between that job's search and its purge.
-func LateOutput(v *core.View, from event.Position) (positions []event.Position, _ error) {
-	for l := (lateOutput{checked: max(from, 1) - 1}); l.checked < v.Mark.Last; {
+//
+// That job passes the ids of its runs by their numbers, and gets their output (own) apart from that of other runs.
+func LateOutput(v *core.View, from event.Position, runs map[uint64]string) (own, others []event.Position, _ error) {
+	for l := (lateOutput{checked: max(from, 1) - 1, ownRuns: runs}); l.checked < v.Mark.Last; {
 		late, through, err := l.search(v)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		positions, l.checked = append(positions, late.positions...), through
+		own, others, l.checked = l.own, append(others, late.positions...), through
 	}
-	return positions, nil
+	return own, others, nil
 }
 
 // search reads the next output events, and returns the late ones and the position that it has reached.
@@ -77,7 +83,8 @@ func (l *lateOutput) search(v *core.View) (late batched, through event.Position,
 	}
 	r := v.Journal().Read(q)
 	defer r.Close()
-	purged := map[string]bool{} // by try
+	type verdict struct{ isOwn, isPurged bool }
+	verdicts := map[string]verdict{} // by try
 	for read := 1; r.Next(); read++ {
 		rec := r.Record()
 		e, err := event.DecodeEvent(rec.Event)
@@ -86,12 +93,21 @@ func (l *lateOutput) search(v *core.View) (late batched, through event.Position,
 		}
 		try, _, _ := strings.Cut(e.ID, "/")
 		key := rec.Stream + "\x00" + try
-		if _, known := purged[key]; !known {
-			if purged[key], err = hasPurgedHistory(v, &rec, &e); err != nil {
-				return late, 0, err
+		found, known := verdicts[key]
+		if !known {
+			if d, ok := runoutput.Parse(&e); ok {
+				id, isOwn := l.ownRuns[d.Origin.Run]
+				found.isOwn = isOwn && rec.Stream == run.OutputStream(id)
+				if found.isPurged, err = hasPurgedHistory(v, &rec, d.Origin); err != nil {
+					return late, 0, err
+				}
 			}
+			verdicts[key] = found
 		}
-		if purged[key] {
+		switch {
+		case found.isOwn:
+			l.own = append(l.own, rec.Position)
+		case found.isPurged:
 			late.positions = append(late.positions, rec.Position)
 			late.types.Add(&rec)
 		}
@@ -106,13 +122,9 @@ func (l *lateOutput) search(v *core.View) (late batched, through event.Position,
 // hasPurgedHistory reports whether an event is output of a run whose history the sweep or an owner's erasure has purged.
 // Only these two purge a history by position. If a rule or a purge of the stream may have deleted the history instead,
 // the cluster may keep the output. If the id has a later run in that case, the sweep of that run takes the output.
-func hasPurgedHistory(v *core.View, rec *log.Record, e *event.Event) (bool, error) {
-	d, ok := runoutput.Parse(e)
-	if !ok {
-		return false, nil
-	}
+func hasPurgedHistory(v *core.View, rec *log.Record, origin runoutput.Origin) (bool, error) {
 	head, err := v.Stream(run.HistoryStream(strings.TrimPrefix(rec.Stream, runoutput.StreamPrefix)))
-	start := d.Origin.History[0][0]
+	start := origin.History[0][0]
 	if event.CodeOf(err) == event.CodeNotFound || err == nil && start > head.Revision {
 		return false, nil
 	}

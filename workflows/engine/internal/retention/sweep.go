@@ -102,7 +102,7 @@ func planBatch(v *core.View, batch []batched) (o Purge, losses []core.Loss, err 
 // withoutHeld leaves out the families with an event that a reader, such as a subscription, needs and may still hold.
 func withoutHeld(v *core.View, batch []batched, now int64) (free []batched, _ error) {
 	for _, b := range batch {
-		held, err := isHeld(v, b.positions, now)
+		held, err := IsHeld(v, b.positions, now)
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +113,8 @@ func withoutHeld(v *core.View, batch []batched, now int64) (free []batched, _ er
 	return free, nil
 }
 
-func isHeld(v *core.View, positions []event.Position, now int64) (bool, error) {
+// IsHeld reports whether a reader, such as a subscription, needs one of some events and may still hold it.
+func IsHeld(v *core.View, positions []event.Position, now int64) (bool, error) {
 	losses, err := v.Losses(core.SingleEvents(positions))
 	if err != nil {
 		return false, err
