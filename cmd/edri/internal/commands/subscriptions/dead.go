@@ -34,7 +34,10 @@ func deadCommand(a *app.App) *cobra.Command {
 		Short: "List the dead letters of a subscription",
 		Long: `List a subscription's dead-letter queue: the events that it has stopped retrying, sorted
 by position. Each row has the position, the time when retries stopped, the number of
-attempts, the last error and the event. JSON output has every attempt.`,
+attempts, the last error and the event. JSON output has every attempt.
+
+Text output ends with a cut-off, on standard error. Pass it to --cutoff when you redrive or
+dismiss all dead letters, to leave out those that have appeared since you looked.`,
 		Example: `  edri subscriptions dead orders
   edri subscriptions dead orders --output jsonl`,
 		Args: cobra.ExactArgs(1),
@@ -45,13 +48,21 @@ attempts, the last error and the event. JSON output has every attempt.`,
 }
 
 func listDead(ctx context.Context, a *app.App, name string, limit uint64) error {
-	return app.WriteList(ctx, a, limit,
+	var shown explain.DeadCutoff
+	err := app.WriteList(ctx, a, limit,
 		func(ctx context.Context, c *client.Client) iter.Seq2[client.DeadLetter, error] {
 			return c.DeadLetters(ctx, name, client.Linearizable)
 		},
-		"", appendDeadLine,
+		"", func(b []byte, d client.DeadLetter) []byte {
+			shown.Add(d)
+			return appendDeadLine(b, d)
+		},
 		func(d client.DeadLetter) any { return newDeadLetterJSON(d) },
 	)
+	if err == nil && shown.Count > 0 {
+		fmt.Fprintf(a.Stderr, "to redrive or dismiss only these, add --all --cutoff %s\n", &shown)
+	}
+	return err
 }
 
 func appendDeadLine(b []byte, d client.DeadLetter) []byte {

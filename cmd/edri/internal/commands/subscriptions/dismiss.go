@@ -10,14 +10,13 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
-	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/server/explain"
 )
 
 func dismissCommand(a *app.App) *cobra.Command {
-	var all bool
+	var chosen deadChoice
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "dismiss NAME [POSITION...] --reason TEXT",
@@ -33,25 +32,24 @@ positions are still dismissed.`,
   edri subscriptions dismiss orders --all --reason 'the shop is closed'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: a.Action(func(ctx context.Context, args []string) error {
-			positions, err := flagvalue.ParsePositions(args[1:])
-			switch {
-			case err != nil:
+			if err := chosen.parse(args[1:]); err != nil {
 				return err
-			case all == (len(positions) > 0):
-				return cli.Usagef("name positions, or give --all")
-			case reason == "":
+			}
+			if reason == "" {
 				return cli.Usagef("--reason is required")
 			}
 			return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
-				count, err := explain.EachThousand(positions, func() (int, error) { return explain.Dismiss(ctx, c, args[0], reason, positions) })
+				count, err := chosen.change(ctx, c, args[0], func(positions []event.Position) (int, error) {
+					return explain.Dismiss(ctx, c, args[0], reason, positions)
+				})
 				if err != nil {
 					return err
 				}
-				return errors.Join(writeDismissed(a, count), notDead(args[0], positions, count))
+				return errors.Join(writeDismissed(a, count), notDead(args[0], chosen.positions, count))
 			})
 		}),
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
+	chosen.register(cmd.Flags())
 	cmd.Flags().StringVar(&reason, "reason", "", "why the dead letters need no handling (required)")
 	return cmd
 }

@@ -9,13 +9,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
-	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
-	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/server/explain"
 )
 
 func redriveCommand(a *app.App) *cobra.Command {
-	var all bool
+	var chosen deadChoice
 	cmd := &cobra.Command{
 		Use:   "redrive NAME [POSITION...]",
 		Short: "Deliver dead letters again",
@@ -33,19 +32,17 @@ subscription after a seek. The dead letters at the other positions are still red
   edri subscriptions redrive orders --all`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: a.Action(func(ctx context.Context, args []string) error {
-			positions, err := flagvalue.ParsePositions(args[1:])
-			if err != nil {
+			if err := chosen.parse(args[1:]); err != nil {
 				return err
 			}
-			if all == (len(positions) > 0) {
-				return cli.Usagef("name positions, or give --all")
-			}
 			return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
-				count, err := explain.EachThousand(positions, func() (int, error) { return explain.Redrive(ctx, c, args[0], positions) })
+				count, err := chosen.change(ctx, c, args[0], func(positions []event.Position) (int, error) {
+					return explain.Redrive(ctx, c, args[0], positions)
+				})
 				if err != nil {
 					return err
 				}
-				missing := notDead(args[0], positions, count)
+				missing := notDead(args[0], chosen.positions, count)
 				if missing != nil {
 					missing = fmt.Errorf("%w; a redrive also leaves out deleted events and ended requests, so dismiss those", missing)
 				}
@@ -53,7 +50,7 @@ subscription after a seek. The dead letters at the other positions are still red
 			})
 		}),
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
+	chosen.register(cmd.Flags())
 	return cmd
 }
 
