@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/consensus/internal/datadir"
 	"github.com/edri-io/edri/consensus/internal/proposer"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/reasons"
 )
 
 // withAdmission lets the state machines refuse commits before the leader proposes them, and returns the remaining
@@ -49,7 +50,7 @@ func (w *writes) refuseAdmission(q proposer.Queued, err *event.Error) {
 	}
 	commit := slices.Clone(q.Commit)
 	w.whenApplied(func() {
-		behind := event.Errorf(event.CodeUnavailable, "the leader had not applied the last change of a subscription yet; ask it again")
+		behind := event.Errorf(event.CodeUnavailable, reasons.SubscriptionsBehind)
 		q.From.Refused(q.Index, cmp.Or(w.machines.Admit(commit, nil), behind))
 	})
 }

@@ -30,6 +30,7 @@ type (
 	Member   = leader.Member   // receives the events of a subscription
 	Delivery = leader.Delivery // an event on its way to a member
 	Held     = leader.Held     // a delivery that a member is handling
+	Response = leader.Response // a member's answer to a request that is not recorded
 )
 
 // The status of subscriptions; see package leader.

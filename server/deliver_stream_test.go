@@ -3,6 +3,7 @@ package server
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/binary"
 	"fmt"
 	"net/http"
@@ -391,6 +392,8 @@ func TestCallsWaitUntilTheLeaderHasLoadedNewSubscriptions(t *testing.T) {
 				d.subscribe(name, &edriv1.SubscriptionConfig{})
 				d.wantsFromEachCall(name, "")
 				d.wantsFromEachCall("missing", "not_found")
+				d.wantsFromEachRequest(name, "")
+				d.wantsFromEachRequest("missing", "no_responder")
 			}
 		}
 		creators.Go(func() { t.Run(fmt.Sprint("creator ", creator), creates) })
@@ -409,6 +412,21 @@ func (d *desk) wantsFromEachCall(name, want string) {
 	for call, err := range map[string]error{"Fetch": fetched, "Wait": waited, "Deliver": joined} {
 		if got := codeOf(err); got != want {
 			d.Fatalf("%s of %s: got %v, want the code %q", call, name, err, want)
+		}
+	}
+}
+
+// wantsFromEachRequest checks the error code of a request and of a tunnel with a type.
+func (d *desk) wantsFromEachRequest(typ, want string) {
+	d.Helper()
+	newEvent := func() *edriv1.CloudEvent {
+		return &edriv1.CloudEvent{SpecVersion: "1.0", Id: rand.Text(), Source: "/test", Type: typ}
+	}
+	_, sent := ask[edriv1.RequestSent](d, rpcnames.RequestsSendProcedure, &edriv1.SendRequest{Event: newEvent(), Call: true, Timeout: int64(time.Minute)})
+	_, opened := ask[edriv1.Tunnel](d, rpcnames.TunnelsOpenProcedure, &edriv1.OpenTunnelRequest{Event: newEvent(), Key: rand.Text(), Timeout: int64(time.Minute)})
+	for call, err := range map[string]error{"request": sent, "tunnel": opened} {
+		if got := codeOf(err); got != want {
+			d.Fatalf("%s of type %s: got %v, want the code %q", call, typ, err, want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/reasons"
 	"github.com/edri-io/edri/router/internal/leader/inbox"
 	"github.com/edri-io/edri/router/internal/views"
 )
@@ -82,5 +83,5 @@ func (s *subscriptions) notFound(name string) *event.Error {
 }
 
 func errBehind() *event.Error {
-	return event.Errorf(event.CodeUnavailable, "the leader has not come to the last change of a subscription yet; ask it again")
+	return event.Errorf(event.CodeUnavailable, reasons.SubscriptionsBehind)
 }

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -11,13 +12,14 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/errorwire"
+	"github.com/edri-io/edri/internal/format/reasons"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-// lookPatience is how long a commit is sent again whose signal has to wait for its run.
-const lookPatience = 5 * time.Second
+// refusalPatience is how long Patiently repeats a call.
+const refusalPatience = 5 * time.Second
 
 // Execute submits one commit and waits for its result, encoded. An error of the
 // commit itself is returned as such.
@@ -31,18 +33,35 @@ func (s *Service) Execute(ctx context.Context, commit []byte) ([]byte, error) {
 		}
 		result, err = s.submit(ctx, commit)
 	}
-	if !engine.IsLooking(err) {
+	if !isRefusedBriefly(err) {
 		return result, err
 	}
-	until := time.Now().Add(lookPatience)
+	return Patiently(ctx, func() ([]byte, error) { return s.submit(ctx, commit) })
+}
+
+// Patiently makes a call, and repeats it while it is refused for a reason that passes by itself.
+func Patiently[T any](ctx context.Context, call func() (T, error)) (T, error) {
+	until := time.Now().Add(refusalPatience)
 	pauses := timing.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
-	for engine.IsLooking(err) && time.Now().Before(until) {
-		if timing.Sleep(ctx, pauses.Next()) != nil {
-			return nil, err
+	for {
+		answer, err := call()
+		if !isRefusedBriefly(err) || time.Now().After(until) || timing.Sleep(ctx, pauses.Next()) != nil {
+			return answer, err
 		}
-		result, err = s.submit(ctx, commit)
 	}
-	return result, err
+}
+
+// isRefusedBriefly reports whether a call has had no effect, because a run reads its last signals, or because the leader
+// loads a subscription.
+func isRefusedBriefly(err error) bool {
+	refused, ok := errors.AsType[*event.Error](err)
+	if !ok {
+		return false
+	}
+	if len(refused.Violations) == 1 {
+		refused = refused.Violations[0].Err
+	}
+	return engine.IsLooking(err) || refused.Code == event.CodeUnavailable && refused.Message == reasons.SubscriptionsBehind
 }
 
 func (s *Service) submit(ctx context.Context, commit []byte) ([]byte, error) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/server/api/internal/apierror"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
@@ -26,7 +27,9 @@ func ask(ctx context.Context, s *backend.Service, f *sendFrame) (*outcomeFrame, 
 	if err := s.Config.Types.CheckUnrecorded(encoded); err != nil {
 		return nil, err
 	}
-	response, err := s.Config.Router.Ask(ctx, auth.CallerOf(ctx).Submits().Principal, f.Bytes)
+	response, err := backend.Patiently(ctx, func() (router.Response, error) {
+		return s.Config.Router.Ask(ctx, auth.CallerOf(ctx).Submits().Principal, f.Bytes)
+	})
 	if err != nil {
 		return nil, err
 	}
