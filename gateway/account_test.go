@@ -200,6 +200,29 @@ func sessionsEnd(t *testing.T, s *shop) {
 	}
 }
 
+func TestTheNameOfADeletedAccountStaysTaken(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	s := openSite(t, gateway.Options{}, map[string]string{"site.yaml": accountSite, "pages/who.html": "who", "pages/form.html": "form"})
+	s.do(t, "POST", "/signup", loginOf("left")).want(t, 303)
+	s.addUser(t, "imported", "{}")
+	s.logIn(t, "imported")
+	s.addUser(t, "idle", "{}")
+	remove := func(keys ...string) {
+		for _, key := range keys {
+			if _, err := s.cluster.Bucket("people").Delete(t.Context(), key, client.DeleteOptions{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	remove("users/left", "passwords/left", "users/imported", "passwords/imported", "users/idle")
+	for _, name := range []string{"left", "imported", "idle"} {
+		s.do(t, "POST", "/signup", "name="+name+"&password=a+stranger").want(t, 422, "is taken")
+	}
+	remove("names/left")
+	s.do(t, "POST", "/signup", "name=left&password=a+stranger").want(t, 303)
+}
+
 func sessionsExpire(t *testing.T, s *shop) {
 	s.addUser(t, "dan", "{}")
 	s.logIn(t, "dan")

@@ -1,6 +1,7 @@
 // Package accounts keeps the users of a site, their passwords and their login sessions in a bucket.
 //
-//	users/NAME            a JSON object with the user's fields. Its existence reserves the name.
+//	users/NAME            a JSON object with the user's fields.
+//	names/NAME            reserves the name, also after the other keys are deleted. Only its existence counts.
 //	passwords/NAME        pbkdf2_sha256$ITERATIONS$SALT$BASE64, as Django writes it
 //	sessions/NAME/DIGEST  the SHA-256 of the password's hash at login. The key's time to live ends the session.
 //
@@ -9,8 +10,10 @@
 //
 // # Invariants
 //
-//   - A session is valid only while all three keys exist and the password is unchanged. So one put ends all
-//     sessions of a user, also a session that begins at the same time with the old password.
+//   - A session is valid only while its key, the user and the password exist, and the password is unchanged. So one put
+//     ends all sessions of a user, also a session that begins at the same time with the old password.
+//   - A sign-up fails if the name has a user, a password or a reservation. Sites find a user's data by the name, so a
+//     new user with an old name would get the former user's data.
 //   - Each check reads the keys linearizably. No gateway admits a session after its end.
 //   - Only the store chooses tokens, and each login gets a new token.
 //   - Each change is one commit.

@@ -22,6 +22,7 @@ import (
 // Prefixes of the keys. Only Users has no secrets.
 const (
 	Users     = "users/"
+	names     = "names/"
 	passwords = "passwords/"
 	sessions  = "sessions/"
 )
@@ -29,7 +30,7 @@ const (
 var (
 	// ErrWrong means that there is no user with this name and password.
 	ErrWrong = errors.New("the name or the password is wrong")
-	// ErrTaken means that another user has the name.
+	// ErrTaken means that another user has the name, or had it.
 	ErrTaken = errors.New("the name is taken")
 	// ErrNoSession means that a token is unknown, or that its session has ended.
 	ErrNoSession = errors.New("there is no such session")
@@ -84,7 +85,8 @@ func (s Store) SignUp(ctx context.Context, name, password string, logIn bool) (t
 	}
 	ops := []client.Op{
 		client.PutKeyOp(s.Bucket, Users+name, []byte("{}"), client.PutOptions{ContentType: "application/json", TTL: client.NoTTL, Expected: new(event.Position)}),
-		s.putPassword(name, hash, nil),
+		s.putPassword(name, hash, new(event.Position)),
+		s.reserve(name, new(event.Position)),
 	}
 	if logIn {
 		token, ops = s.begin(name, hash, ops)
@@ -98,7 +100,8 @@ func (s Store) LogIn(ctx context.Context, name, password string) (token string, 
 	if err != nil {
 		return "", err
 	}
-	token, ops := s.begin(name, hashIn(known), nil)
+	// An account that was imported, or that an earlier release created, has not reserved its name yet.
+	token, ops := s.begin(name, hashIn(known), []client.Op{s.reserve(name, nil)})
 	return token, s.commit(ctx, ops, ErrWrong)
 }
 
@@ -179,6 +182,11 @@ func (s Store) hash(ctx context.Context, password string) (hash string, err erro
 
 func (s Store) putPassword(name, hash string, expected *event.Position) client.Op {
 	return client.PutKeyOp(s.Bucket, passwords+name, []byte(hash), client.PutOptions{ContentType: "text/plain", TTL: client.NoTTL, Expected: expected})
+}
+
+// reserve writes the key that keeps strangers from signing up with a name after its account is deleted.
+func (s Store) reserve(name string, expected *event.Position) client.Op {
+	return client.PutKeyOp(s.Bucket, names+name, []byte("reserved"), client.PutOptions{ContentType: "text/plain", TTL: client.NoTTL, Expected: expected})
 }
 
 // begin adds the operations that replace the caller's session with a new one.
