@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"iter"
-	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
@@ -21,26 +20,19 @@ import (
 // The invariant of an import: when a batch is executed, every event of the history is in
 // the window or was read here. The cluster holds each commit to it (Commit.unsearched). So
 // no event is appended a second time, whatever has brought it there: an earlier version
-// of the file, another name, another import at the same time.
+// of the file, another name, another import at the same time, an earlier line of this input.
 type history struct {
 	cluster historian
 	note    func(format string, args ...any)
-	// anyTime: the input's times say nothing of commits. A table's may be the dates of bookings.
-	anyTime bool
 
 	asked       bool // the cluster has told the next three fields
 	window      uint64
 	first, last event.Position // of the history, as far as this import knows
 	looked      event.Position // up to here events are read
-	// own is the last stretch that this import has appended alone, both ends included.
-	own struct{ from, to event.Position }
 
-	// since tells by source from which commit time on its events are read.
-	since map[string]time.Time
-	known knownEvents
-	// stride is how much further back the next read goes than it must. Otherwise an input with the
-	// newest events first would need a read for each line.
-	stride time.Duration
+	// sources has the sources whose events are read. The empty name stands for all sources.
+	sources map[string]bool
+	known   knownEvents
 }
 
 // historian is the part of a client that a history needs.
@@ -54,11 +46,6 @@ const (
 	slowRead = 1_000_000
 	// maxSources is how many sources are read one by one; for more, all events are.
 	maxSources = 16
-	// early is how long before an event's own time it may have been committed: clocks
-	// are wrong, and some events tell of plans.
-	early = 7 * 24 * time.Hour
-	// maxStride bounds history.stride.
-	maxStride = 365 * 24 * time.Hour
 )
 
 // find returns results for the lines whose events the history has: by index, the result
@@ -78,7 +65,7 @@ func (h *history) lookUp(ctx context.Context, lines []line) (map[int]client.OpRe
 	found := make(map[int]client.OpResult)
 	for i := range lines {
 		stream, e, _ := lines[i].op.Appends()
-		if err := h.cover(ctx, &e); err != nil {
+		if err := h.cover(ctx, e.Source); err != nil {
 			return nil, err
 		}
 		f := e.Fingerprint()
@@ -122,18 +109,6 @@ func (h *history) reach(ctx context.Context) error {
 	if h.depth() > 1 {
 		to = h.last + underway - window/4*3
 	}
-	if to <= h.looked {
-		return nil
-	}
-	// An import need not read its own events: that would cost a long one more than
-	// appending them.
-	if h.depth() > 1 && to >= h.own.from && to <= h.own.to {
-		if err := h.readTo(ctx, max(h.own.from, 1)-1); err != nil {
-			return err
-		}
-		h.looked = to
-		return nil
-	}
 	return h.readTo(ctx, to)
 }
 
@@ -145,8 +120,8 @@ func (h *history) readTo(ctx context.Context, to event.Position) error {
 	if n := to - h.looked; n > slowRead {
 		h.note("checking for duplicates among %d events that are older than the deduplication window", n)
 	}
-	for source, since := range h.since {
-		if err := h.read(ctx, client.Query{Source: source, Since: since, From: h.looked + 1, To: to}); err != nil {
+	for source := range h.sources {
+		if err := h.read(ctx, client.Query{Source: source, From: h.looked + 1, To: to}); err != nil {
 			return err
 		}
 	}
@@ -173,56 +148,39 @@ func (h *history) ask(ctx context.Context) error {
 // the window begins behind the part that was searched.
 func (h *history) overtaken() { h.asked = false }
 
-// reached says how far the history was when a batch was executed, which has appended so
-// many events.
-func (h *history) reached(p event.Position, appended uint64) {
-	h.last = max(h.last, p)
-	if from := p - event.Position(appended) + 1; from != h.own.to+1 {
-		h.own.from = from
-	}
-	h.own.to = p
-}
+// reached says how far the history was when a batch was executed.
+func (h *history) reached(p event.Position) { h.last = max(h.last, p) }
 
-// cover reads the events of the event's source as far back as this one may stand.
-func (h *history) cover(ctx context.Context, e *event.Event) error {
-	source := e.Source
-	if _, all := h.since[""]; all {
-		source = ""
-	}
-	since := time.Time{}
-	if e.Time.Before(time.Now()) && !e.Time.IsZero() && !h.anyTime {
-		since = e.Time.Add(-early)
-	}
-	had, ok := h.since[source]
-	if ok && !since.Before(had) {
+// cover reads the events of a source, unless they were read. It reads the old ones too, because an
+// event's time does not say when the event was committed.
+func (h *history) cover(ctx context.Context, source string) error {
+	if h.sources[source] || h.sources[""] {
 		return nil
 	}
-	if ok && !since.IsZero() {
-		since = since.Add(-h.stride)
-		h.stride = min(h.stride+h.stride/2+time.Second, maxStride)
-	}
-	if !ok && len(h.since) == maxSources {
+	if len(h.sources) == maxSources {
 		source = ""
-		for _, other := range h.since {
-			if other.Before(since) {
-				since = other
-			}
-		}
-		clear(h.since)
 	}
-	if err := h.read(ctx, client.Query{Source: source, Since: since, Until: had, To: h.looked}); err != nil {
+	if err := h.read(ctx, client.Query{Source: source, To: h.looked}); err != nil {
 		return err
 	}
-	if h.since == nil {
-		h.since = make(map[string]time.Time)
+	if h.sources == nil || source == "" {
+		h.sources = make(map[string]bool)
 	}
-	h.since[source] = since
+	h.sources[source] = true
 	return nil
 }
 
+// read adds the selected events to the known ones. It passes over those that retention has deleted meanwhile.
 func (h *history) read(ctx context.Context, q client.Query) error {
 	q.MinPosition = q.To
 	for f, err := range h.cluster.Fingerprints(ctx, q) {
+		if event.CodeOf(err) == event.CodeCompacted && event.AsError(err).First > q.From {
+			q.From = event.AsError(err).First
+			if q.From > q.To {
+				return nil
+			}
+			return h.read(ctx, q)
+		}
 		if err != nil {
 			return err
 		}

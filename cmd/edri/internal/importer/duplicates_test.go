@@ -18,7 +18,8 @@ import (
 type fakeHistory struct {
 	window uint64
 	events []event.Recorded
-	read   int // events, by all queries
+	read   int            // events, by all queries
+	first  event.Position // retention has deleted the earlier events since the import began
 }
 
 func (f *fakeHistory) append(source, id string, t time.Time) {
@@ -35,6 +36,12 @@ func (f *fakeHistory) Retention(context.Context, client.Consistency) (client.Ret
 
 func (f *fakeHistory) Fingerprints(_ context.Context, q client.Query) iter.Seq2[client.Fingerprinted, error] {
 	return func(yield func(client.Fingerprinted, error) bool) {
+		if q.From < f.first {
+			gone := event.Errorf(event.CodeCompacted, "the events are deleted")
+			gone.First = f.first
+			yield(client.Fingerprinted{}, gone)
+			return
+		}
 		for _, e := range f.events {
 			if q.Source != "" && e.Source != q.Source || e.Position < q.From || e.Position > q.To ||
 				e.Stamp.Before(q.Since) || !q.Until.IsZero() && e.Stamp.After(q.Until) {
@@ -84,33 +91,51 @@ func TestEveryEventIsInTheWindowOrWasRead(t *testing.T) {
 			for range maxBatchLines {
 				f.append("/other", "x", time.Time{})
 			}
-			h.reached(event.Position(len(f.events)), 0)
+			h.reached(event.Position(len(f.events)))
 		}
 	}
 }
 
-// An import into a cluster that nobody else uses reads the events that were there before,
-// and none of its own.
-func TestAnImportDoesNotReadItsOwnEvents(t *testing.T) {
-	slow.Test(t)
+func TestAnImportFindsItsOwnEventsOutsideTheWindow(t *testing.T) {
 	t.Parallel()
-	for _, before := range []int{0, 5000} {
-		f := &fakeHistory{window: 20_000}
-		for range before {
-			f.append("/s", "before", time.Time{})
+	f := &fakeHistory{window: 20_000}
+	h := &history{cluster: f, note: t.Logf}
+	for len(f.events) < 60_000 {
+		must(h.find(t.Context(), []line{lineOf("/s", "new", time.Time{})}))
+		for range maxBatchLines {
+			f.append("/s", fmt.Sprint(len(f.events)), time.Time{})
 		}
-		h := &history{cluster: f, note: t.Logf}
-		for range 200 {
-			if _, err := h.find(t.Context(), []line{lineOf("/s", "new", time.Time{})}); err != nil {
-				t.Fatal(err)
-			}
-			for range maxBatchLines {
-				f.append("/s", "own", time.Time{})
-			}
-			h.reached(event.Position(len(f.events)), maxBatchLines)
-		}
-		if h.looked < 30_000 || f.read < before || f.read > 5000 { // the first search of a source may include own events
-			t.Errorf("read %d events up to position %d, want %d to 5000", f.read, h.looked, before)
+		h.reached(event.Position(len(f.events)))
+	}
+	if found := must(h.find(t.Context(), []line{lineOf("/s", "30000", time.Time{})})); !found[0].Duplicate {
+		t.Errorf("found %v, want a duplicate", found)
+	}
+	if f.read != int(h.looked) {
+		t.Errorf("read %d events, want each of %d once", f.read, h.looked)
+	}
+}
+
+func TestAnEventIsFoundThoughItWasCommittedLongBeforeItsTime(t *testing.T) {
+	t.Parallel()
+	f, booked := &fakeHistory{window: 1}, time.Unix(0, 0).AddDate(1, 0, 0)
+	f.append("/s", "1", booked)
+	f.append("/s", "2", booked)
+	h := &history{cluster: f}
+	if found := must(h.find(t.Context(), []line{lineOf("/s", "1", booked)})); !found[0].Duplicate {
+		t.Errorf("found %v, want a duplicate", found)
+	}
+}
+
+func TestRetentionDuringAnImportDoesNotStopTheSearch(t *testing.T) {
+	t.Parallel()
+	for _, first := range []event.Position{2, 3} {
+		f := &fakeHistory{window: 1, first: first}
+		f.append("/s", "1", time.Time{})
+		f.append("/s", "2", time.Time{})
+		h := &history{cluster: f}
+		found := must(h.find(t.Context(), []line{lineOf("/s", "1", time.Time{}), lineOf("/s", "2", time.Time{})}))
+		if found[0].Duplicate || found[1].Duplicate != (first == 2) {
+			t.Errorf("the history begins at %d: found %v", first, found)
 		}
 	}
 }
@@ -136,15 +161,11 @@ func TestAnOldEventWithOtherContentIsAConflict(t *testing.T) {
 	}
 }
 
-// The search skips other sources, and events that were committed long before the imported
-// ones happened.
-func TestOnlyWhereAnEventMayStandIsRead(t *testing.T) {
+func TestOnlyTheSourcesOfTheInputAreRead(t *testing.T) {
 	t.Parallel()
-	const day = 24 * 60 * 60
 	f := &fakeHistory{window: 1}
 	for i := range 100 {
 		f.append(fmt.Sprint("/s", i%2), fmt.Sprint(i), time.Time{})
-		f.events[i].Stamp = time.Unix(int64(i+1)*day, 0)
 	}
 	h := &history{cluster: f, note: t.Logf}
 	reads := func(want int, l line) {
@@ -155,15 +176,12 @@ func TestOnlyWhereAnEventMayStandIsRead(t *testing.T) {
 		}
 		if f.read != want {
 			_, e, _ := l.op.Appends()
-			t.Errorf("%s at %v: read %d events, want %d", e.Source, e.Time, f.read, want)
+			t.Errorf("%s: read %d events, want %d", e.Source, f.read, want)
 		}
 	}
-	reads(5, lineOf("/s0", "x", time.Unix(98*day, 0))) // 91, 93, … 99
-	reads(0, lineOf("/s0", "x", time.Unix(99*day, 0)))
-	reads(6, lineOf("/s0", "x", time.Unix(88*day, 0))) // 81, … 91
-	reads(41, lineOf("/s0", "x", time.Time{}))         // 1, … 81
-	reads(0, lineOf("/s0", "x", time.Now().Add(time.Hour)))
-	reads(50, lineOf("/s1", "x", time.Now().Add(time.Hour)))
+	reads(50, lineOf("/s0", "x", time.Time{}))
+	reads(0, lineOf("/s0", "y", time.Time{}))
+	reads(50, lineOf("/s1", "x", time.Time{}))
 	for i := range maxSources - 2 {
 		reads(0, lineOf(fmt.Sprint("/t", i), "x", time.Time{}))
 	}

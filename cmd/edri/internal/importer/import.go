@@ -211,7 +211,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	sd := &sender{
 		open: o.open, openRead: o.client.OpenRead, in: u, strict: im.cfg.Strict, report: bad.add, meter: &im.meter,
 		keepTimes: im.cfg.KeepTimes, earlier: im.earlier,
-		history: &history{cluster: o.client, note: im.cfg.Note, anyTime: im.table != nil},
+		history: &history{cluster: o.client, note: im.cfg.Note},
 	}
 	defer sd.history.known.close()
 	if !im.cfg.AddTimes {
@@ -219,7 +219,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	}
 	sd.earlier.conflicts = im.comparesAll()
 	if sd.earlier.conflicts || len(sd.earlier.refused) > 0 {
-		sd.skipped = &history{cluster: o.client, note: im.cfg.Note, anyTime: true}
+		sd.skipped = &history{cluster: o.client, note: im.cfg.Note}
 		defer sd.skipped.known.close()
 	}
 	sd.total.unit = unit

@@ -258,10 +258,8 @@ func (sd *sender) settle(ctx context.Context) error {
 	sd.fruitless = 0
 	sd.last = s.batch.end()
 	sd.total.Last = sd.last.line
-	stored := sd.total.Stored
-	err = sd.account(ctx, s, result.Results)
-	sd.history.reached(result.Position, sd.total.Stored-stored)
-	return err
+	sd.history.reached(result.Position)
+	return sd.account(ctx, s, result.Results)
 }
 
 // account counts the outcomes of a batch's lines. The results are those of the lines

@@ -352,27 +352,3 @@ func TestTheEncodingIsOnlyForInputThatIsNotUTF8(t *testing.T) {
 		}
 	}
 }
-
-func TestAnInputWithTheNewestEventsFirstNeedsFewReads(t *testing.T) {
-	t.Parallel()
-	h := &history{cluster: &fakeHistory{}}
-	reads := map[time.Time]bool{}
-	for day := range 1000 {
-		check(h.cover(t.Context(), &event.Event{Source: "/s", Time: time.Now().AddDate(0, 0, -day-1)}))
-		reads[h.since["/s"]] = true
-	}
-	if len(reads) > 50 {
-		t.Errorf("%d reads", len(reads))
-	}
-}
-
-func TestARowIsFoundThoughItWasImportedLongBeforeItsTime(t *testing.T) {
-	t.Parallel()
-	f, booked := &fakeHistory{window: 1}, time.Unix(0, 0).AddDate(1, 0, 0)
-	f.append("/s", "1", booked)
-	f.append("/s", "2", booked)
-	h := &history{cluster: f, anyTime: true}
-	if found := must(h.find(t.Context(), []line{lineOf("/s", "1", booked)})); !found[0].Duplicate {
-		t.Errorf("found %v", found)
-	}
-}
