@@ -2,7 +2,7 @@ title: Python
 warnings:
   - code: signal-left-unread
     in: [python]
-    meaning: "`flow.first` has picked an expired timer, although a signal has also arrived."
+    meaning: "`flow.first` has picked an expired timer, although a signal has also arrived. This happens only below feature level 8, and in runs that keep an earlier rule."
     remedy: Check `flow.pending` after the timer wins.
 
 

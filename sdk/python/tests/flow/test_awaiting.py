@@ -56,6 +56,25 @@ class Awaiting(unittest.TestCase):
                 self.assertEqual(self.outcome(code, OK), "return late")
                 self.assertRegex(logs.output[0], "create_task|flow.pending")
 
+    def test_the_leftmost_of_a_signal_and_an_expired_timer_wins(self):
+        async def race(signal_is_left):
+            futures = [flow.receive("ok"), flow.sleep(6)]
+            await work()
+            return (await flow.first(*(futures if signal_is_left else futures[::-1]))).result() or "late"
+
+        marked = ["version edri.first", "return 7"]
+        for signal_is_left, feature, turn, want in (
+            (True, 8, {}, marked),
+            (True, 8, {"replay": True, "marks": {"edri.first": 1}}, marked),
+            (True, 8, {"replay": True}, ["return late"]),
+            (True, 7, {}, ["return late"]),
+            (False, 8, {}, ["return late"]),
+        ):
+            with self.subTest(signal_is_left=signal_is_left, feature=feature, turn=turn), closing(Player(race)) as player:
+                player.turn(start=player.begin(signal_is_left, rules=7, feature=feature))
+                commands = brief(player.turn(signals=[OK], news=[{"seq": 1}, {"seq": 2}], **turn))
+                self.assertEqual([each for each in commands if each.startswith(("version", "return"))], want)
+
     def test_a_false_timeout_pauses_the_run(self):
         async def gathered():
             approved = flow.receive("ok", timeout=6)

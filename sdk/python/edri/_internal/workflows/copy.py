@@ -110,6 +110,11 @@ class Copy(Loop):
     def random(self) -> random.Random:
         return random.Random(int(self.start.get("seed", 0)))
 
+    def adopts_from_level(self, level: int, change: str) -> bool:
+        """Is like adopts. Below the feature level, an earlier release may yet replay the run, and it would not know the mark."""
+        may_mark = self.start.get("feature", 0) >= level or bool(self.turn.get("replay"))
+        return may_mark and self.adopts(change)
+
     def place(self) -> str:
         return place_of_function(inspect.unwrap(self.workflow.function))
 

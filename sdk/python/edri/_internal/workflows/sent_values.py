@@ -13,7 +13,6 @@ if TYPE_CHECKING:
 
 _KEEPS_UNSET = "edri.unset"
 """The version mark of a run that omits the unset fields of Pydantic models. A history without it has all fields."""
-_FEATURE_LEVEL = 8
 
 
 def sent(copy: Copy, value: Any) -> Any:
@@ -26,6 +25,4 @@ def sent(copy: Copy, value: Any) -> Any:
         return value
     if text == with_all_fields(to_json, value):
         return text
-    # Below the level, a worker of 0.7.0 may yet have to replay the run, and it would not know the mark.
-    may_mark = copy.start.get("feature", 0) >= _FEATURE_LEVEL or copy.turn.get("replay")
-    return text if may_mark and copy.adopts(_KEEPS_UNSET) else value
+    return text if copy.adopts_from_level(8, _KEEPS_UNSET) else value

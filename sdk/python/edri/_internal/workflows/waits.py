@@ -16,6 +16,7 @@ from .futures import Future, TaskLoop, WaitTimeout
 T = TypeVar("T")
 
 _REMEDY = "to wait in the background, wrap the call in asyncio.create_task"
+_SIGNAL_WINS = "edri.first"
 
 
 class Watch(Future[T]):
@@ -144,12 +145,15 @@ class Watch(Future[T]):
 
 
 def begin_race(futures: Sequence[asyncio.Future[Any]]) -> None:
-    """Warns if a timer that has fired beats a wait to its left whose signal has arrived."""
+    """Lets a wait whose signal has arrived beat a fired timer to its right. A run without the mark only gets a warning."""
     winner = next((index for index, future in enumerate(futures) if future.done()), 0)
     for index, future in enumerate(futures):
         if isinstance(future, Watch):
             future._awaited = True
             if index < winner and future._has_signal() and getattr(futures[winner], "_limit_ms", math.inf) != math.inf:
+                if cast(Any, future._loop).adopts_from_level(8, _SIGNAL_WINS) and future._test():
+                    winner = index
+                    continue
                 warn_here(
                     "signal-left-unread",
                     f"flow.first picks an expired timer, and leaves signal {future._signal} unread: check flow.pending",
