@@ -188,12 +188,12 @@ export class Client {
     return watch(this.#transport, prefix, options);
   }
 
-  /** Creates a bucket, or replaces its limits. */
+  /** Creates a bucket, or changes these settings of it. A setting that is left out stays. */
   async createBucket(name: string, options: BucketOptions = {}): Promise<void> {
     const { history, maxValueBytes, maxKeys } = options;
     const times = { ttl: wire.nanoseconds(options.ttlMs), keepDeleted: wire.nanoseconds(options.keepDeletedMs) };
     const { config: was } = await this.#stored("Keys/GetBucket", name);
-    const config = { ...was, history, maxValueBytes, maxKeys, ...times };
+    const config = { ...was, ...withoutUndefined({ history, maxValueBytes, maxKeys, ...times }) };
     await this.#sessions.commit([{ createBucket: { name, config, ensure: true } }]);
   }
 
@@ -232,7 +232,7 @@ export class Client {
     return waitErased(this.#transport, owner, signal);
   }
 
-  /** Creates a schedule, or replaces its times and action. A paused schedule stays paused. */
+  /** Creates a schedule, or changes it. An option that is left out stays, and a paused schedule stays paused. */
   async schedule(name: string, schedule: Schedule): Promise<void> {
     const before = await this.#stored("Schedules/Get", name);
     await setSchedule(this.#sessions, this.#transport, name, before, schedule, this.#source);
@@ -273,7 +273,7 @@ export class Client {
 
   /**
    * Creates a subscription, or sets these settings of it. An option that is left out gets its default.
-   * Settings without an option stay as they are.
+   * Settings without an option stay as they are. The call is refused if it lacks a stored ordering key, unless it raises the version.
    */
   subscribe(name: string, options: SubscribeOptions = {}): Promise<void> {
     return subscribe(this.#transport, this.#sessions, name, options);

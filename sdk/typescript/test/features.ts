@@ -162,6 +162,28 @@ test("a schedule is created, replaced, fired and deleted", async (t) => {
   deepEqual([await client.deleteSchedule(name), await client.deleteSchedule(name)], [true, false]);
 });
 
+test("a schedule keeps the options that are left out", async (t) => {
+  const { client, name } = t;
+  const schedule = { everyMs: 86_400_000, action: { op: "request", event: t.event(1) } } as const;
+  await client.schedule(name, { ...schedule, overlap: "allow" });
+  await client.schedule(name, schedule);
+  deepEqual([await client.triggerSchedule(name), await client.triggerSchedule(name)], [true, true]);
+  await client.schedule(name, { ...schedule, overlap: "skip" });
+  await client.triggerSchedule(name);
+  deepEqual(await client.triggerSchedule(name), false);
+  await client.deleteSchedule(name);
+});
+
+test("a bucket keeps the settings that are left out", async (t) => {
+  const { client, name: bucket } = t;
+  await client.createBucket(bucket, { maxKeys: 1 });
+  await client.createBucket(bucket, { history: 2 });
+  await client.put("first", 1, { bucket });
+  await rejects(client.put("second", 2, { bucket }), /keys/);
+  await client.createBucket(bucket, { maxKeys: 0 });
+  await client.put("second", 2, { bucket });
+});
+
 test("a watch gives the keys and then each change", async (t) => {
   const { client, name: bucket } = t;
   await client.createBucket(bucket, { history: 5, maxKeys: 10 });

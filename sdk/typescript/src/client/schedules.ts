@@ -1,3 +1,4 @@
+import { withoutUndefined } from "../checks/rules.js";
 import { checkOps } from "../operations/event-types.js";
 import { EdriError, hasCode } from "../errors.js";
 import type { Judge } from "../warnings/judge.js";
@@ -6,7 +7,7 @@ import type { Transport } from "../transport.js";
 import type { Schedule } from "../types.js";
 import { encodeEvent, encodeOp, encodeStart, encodeTime, type Message, nanoseconds } from "../wire.js";
 
-/** Creates a schedule, or replaces its spec. */
+/** Creates a schedule, or replaces its times, its action and the given options. */
 export async function setSchedule(
   sessions: Sessions,
   transport: Transport,
@@ -18,17 +19,21 @@ export async function setSchedule(
   const { everyMs, at, jitterMs, start, end, overlap, catchUp, catchUpWindowMs, action } = schedule;
   const { cron, zone, excludeDates, excludeCron, limit, catchUpCap, description } = schedule;
   await checkOps([action]);
-  const spec = {
-    ...before.spec,
-    ...{ cron, zone, excludeDates, excludeCron, limit, catchUpCap, description },
-    every: nanoseconds(everyMs),
-    at: encodeTime(at),
+  const options = {
+    ...{ zone, excludeDates, excludeCron, limit, catchUpCap, description },
     jitter: nanoseconds(jitterMs),
     start: encodeTime(start),
     end: encodeTime(end),
     overlap: overlap?.toUpperCase(),
     catchUp: catchUp?.toUpperCase(),
     catchUpWindow: nanoseconds(catchUpWindowMs),
+  };
+  const spec = {
+    ...before.spec,
+    ...withoutUndefined(options),
+    cron,
+    every: nanoseconds(everyMs),
+    at: encodeTime(at),
     action: encodeAction(action, source, transport.judge),
   };
   // A stored schedule may have a cron step that the node refuses in a new schedule, so its update comes first.
