@@ -98,7 +98,7 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 // this config and keeps its progress. Settings that this client does not know stay unchanged.
 //
 // The error code is "exists" if the existing subscription has a newer Version. It is "invalid" if the config has the
-// same Version, but lacks a stored condition or a push's secret.
+// same Version, but lacks a stored condition, the stored ordering key or a push's secret.
 func (c *Client) EnsureSubscription(ctx context.Context, s event.Subscription, start managers.Start) (SubscriptionInfo, error) {
 	info, _, err := c.ensureSubscription(ctx, s, start)
 	return info, err
@@ -163,7 +163,8 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 //   - Version is lower than before, and force is false. A lower Version lets members with the
 //     earlier definition join again.
 //
-// Without force or a higher Version, the error is invalid if the config lacks a stored condition or a push's secret.
+// Without force or a higher Version, the error is invalid if the config lacks a stored condition, the stored ordering
+// key or a push's secret.
 func (c *Client) UpdateSubscription(ctx context.Context, s event.Subscription, force bool) (SubscriptionInfo, error) {
 	config, _, err := c.replacingConfig(ctx, s)
 	if err != nil {

@@ -11,6 +11,15 @@ class NewOrderingKey(AppCase):
         while not condition(self.stored("Subscriptions/Get")):
             await asyncio.sleep(0.02)
 
+    async def test_an_omitted_key_is_refused(self):
+        await self.aio.subscribe(self.name, ordering_key="stream", stream="s")
+        for options in {}, {"stream": edri.ANY}:
+            with self.fails("invalid"):
+                await self.aio.subscribe(self.name, **options)
+        self.assertEqual(self.stored("Subscriptions/Get")["config"]["orderingKey"], "stream")
+        await self.aio.subscribe(self.name, version=1)
+        self.assertNotIn("orderingKey", self.stored("Subscriptions/Get")["config"])
+
     async def test_a_pending_event_stops_only_its_handler(self):
         def fail(_: edri.Delivery):
             raise edri.Retry("later", 3600)

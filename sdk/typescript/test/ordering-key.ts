@@ -1,7 +1,14 @@
 // A deploy that changes a handler's ordering key.
-import { match } from "node:assert/strict";
+import { match, rejects } from "node:assert/strict";
 import { eventType, handler, work } from "edri";
 import { test } from "./harness.js";
+
+test("an omitted ordering key is refused", async (t) => {
+  await t.client.subscribe(t.name, { orderingKey: "stream", stream: "s" });
+  await rejects(t.client.subscribe(t.name), /lacks the stored ordering key/);
+  await rejects(t.client.subscribe(t.name, { remove: ["stream"] }), { code: "invalid" });
+  await t.client.subscribe(t.name, { version: 1 });
+});
 
 test("a blocked ordering key stops only its handler", async (t) => {
   await t.client.append(t.name, t.event());

@@ -134,7 +134,8 @@ function removesOnPurpose(was: Config, named: Config, { target, ...options }: Su
   if (removesTypes) lacked.delete("type");
   const omitsAttribute = lacked.size > 0 && !removesFilter;
   const omitsSecret = target && (["secret", "headers"] as const).some((name) => was.target?.[name] && !target[name]);
-  return removes && !omitsPrefix && !omitsAttribute && !omitsSecret;
+  const omitsKey = was.orderingKey && !named.orderingKey;
+  return removes && !omitsPrefix && !omitsAttribute && !omitsSecret && !omitsKey;
 }
 
 /** Returns the attributes that a filter compares. */

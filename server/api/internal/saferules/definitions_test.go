@@ -44,6 +44,27 @@ func TestMistakesInDefinitionsAreRefusedButStoredOnesStayEditable(t *testing.T) 
 	}
 }
 
+func TestADefinitionDropsNoOrderingKeyByOmission(t *testing.T) {
+	t.Parallel()
+	const keyed = `ordering_key: "stream"`
+	const signals = `target {signal: "s" run_id: "stream"}`
+	const omits = `create_subscription {name: "old" ensure: true config {}}`
+	for _, c := range []struct{ before, op, want string }{
+		{keyed, omits, "ordering key"},
+		{keyed, `update_subscription {name: "old" config {}}`, "ordering key"},
+		{keyed, `update_subscription {name: "old" force: true config {}}`, "<nil>"},
+		{keyed, `create_subscription {name: "old" ensure: true config {version: 1}}`, "<nil>"},
+		{keyed, `create_subscription {name: "old" ensure: true config {ordering_key: "subject"}}`, "<nil>"},
+		{keyed, `create_subscription {name: "old" ensure: true config {` + signals + `}}`, "<nil>"},
+		{keyed + " " + signals, omits, "<nil>"},
+	} {
+		old := stored{config: encode(t, new(edriv1.SubscriptionConfig), c.before)}
+		if _, err := saferules.Complete(encode(t, new(edriv1.Commit), "ops {"+c.op+"}"), old); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s after %s: got %v, want %q", c.op, c.before, err, c.want)
+		}
+	}
+}
+
 // Release 0.7.0 cannot decode the field, and this meaning must also work while the feature level is held.
 func TestALimitFromNowNeedsNoFieldInTheLog(t *testing.T) {
 	t.Parallel()

@@ -74,7 +74,8 @@ func checkSelection(config, before *edriv1.SubscriptionConfig) error {
 	return nil
 }
 
-// lackedRestriction names a part of the stored definition without which more events, or unsigned pushes, would go out.
+// lackedRestriction names a part of the stored definition without which more events, unordered events or unsigned pushes
+// would go out.
 func lackedRestriction(config, before *edriv1.SubscriptionConfig) string {
 	pushes := config.GetTarget().GetPush() != ""
 	switch {
@@ -86,6 +87,8 @@ func lackedRestriction(config, before *edriv1.SubscriptionConfig) string {
 		return "where condition, so it would get more events"
 	case config.Stream+config.StreamPrefix == "" && before.Stream+before.StreamPrefix != "":
 		return "stream or stream prefix, so it would get more events"
+	case dropsOrderingKey(config, before):
+		return "ordering key, so its events would be handled in any order"
 	}
 	is, was := map[string][]string{}, map[string][]string{}
 	collectValues(filterOf(config), is)
@@ -96,6 +99,13 @@ func lackedRestriction(config, before *edriv1.SubscriptionConfig) string {
 		}
 	}
 	return ""
+}
+
+// dropsOrderingKey reports whether the definition lacks a stored ordering key. A target that signals runs has its run
+// id as the default key, so such a key comes and goes with the target.
+func dropsOrderingKey(config, before *edriv1.SubscriptionConfig) bool {
+	wasDefault := before.GetTarget().GetSignal() != "" && before.OrderingKey == before.Target.RunId
+	return before.OrderingKey != "" && !wasDefault && config.OrderingKey == "" && config.GetTarget().GetSignal() == ""
 }
 
 // filterOf returns an empty filter for a malformed one, which the router's own check refuses.

@@ -78,10 +78,10 @@ then get more events. To remove such a condition, name it in --remove, as in --r
 	return cmd
 }
 
-// removes reports whether the flags may remove a condition or a secret on purpose. The node asks for force then, which
-// also allows a lower version.
+// removes reports whether the flags may remove a condition, a secret or the ordering key on purpose. The node asks for
+// force then, which also allows a lower version.
 func removes(flags *pflag.FlagSet) bool {
-	return !flags.Changed("version") && slices.ContainsFunc([]string{"remove", "filter", "secret", "headers"}, flags.Changed)
+	return !flags.Changed("version") && slices.ContainsFunc([]string{"remove", "filter", "secret", "headers", "ordering-key"}, flags.Changed)
 }
 
 // removeConditions removes the conditions that --remove names.

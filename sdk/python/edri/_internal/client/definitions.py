@@ -56,7 +56,7 @@ class DefiningCalls(Base):
 
         Up to backoff, an option that is left out gets its default. From target on, it stays as it is.
         where is a condition as in read, without relative times. edri.ANY removes stored types, where, stream, stream_prefix or filter.
-        The call is refused if it would remove a stored condition or a push's secret only by leaving it out.
+        The call is refused if it would remove a stored condition, the ordering key or a push's secret only by leaving it out.
 
         types: Selects the events that have one of these types.
         type_prefix: Also selects the events whose type starts with this prefix.

@@ -165,7 +165,8 @@ def _removes_on_purpose(was: Message, config: Message, named: Message, selection
     lacked = _attributes(was.get("filter", "")) - _attributes(config["filter"]) - ({"type"} if selection.removes_types else set())
     omits_attribute = lacked and selection.filter != {}
     omits_secret = "target" in named and any(name in was.get("target", {}) and name not in named["target"] for name in ("secret", "headers"))
-    return bool(was) and removes and not (omits_prefix or omits_attribute or omits_secret)
+    omits_key = was.get("orderingKey") and not named["orderingKey"]
+    return bool(was) and removes and not (omits_prefix or omits_attribute or omits_secret or omits_key)
 
 
 def _attributes(filter: str) -> set[str]:
