@@ -113,11 +113,14 @@ func (p *BoltPages) readFreelist() {
 // BoltCursor goes through the rows of a BoltBucket. Each move returns the row that it has reached,
 // which aliases the file, or a nil key beyond either end. Begin with First or Seek, and again after
 // an error or beyond the first row.
-type BoltCursor struct{ rows cursor }
+type BoltCursor struct {
+	rows  cursor
+	ahead readAhead
+}
 
 // Cursor returns a new cursor.
 func (b BoltBucket) Cursor() *BoltCursor {
-	return &BoltCursor{cursor{pages: b.pages, root: b.root, stack: make([]frame, 0, max(b.root.depth, 3))}}
+	return &BoltCursor{rows: cursor{pages: b.pages, root: b.root, stack: make([]frame, 0, max(b.root.depth, 3))}}
 }
 
 // First moves to the first row.
@@ -141,5 +144,7 @@ func (c *BoltCursor) current(moving error) (key, value []byte, err error) {
 	if moving != nil || !c.rows.valid() {
 		return nil, nil, moving
 	}
-	return c.rows.row()
+	key, value, err = c.rows.row()
+	c.ahead.note(c.rows.pages.data, value)
+	return key, value, err
 }
