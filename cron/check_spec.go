@@ -29,6 +29,9 @@ func (m *Machine) checkSpec(s *Spec) error {
 			return err
 		}
 	}
+	if s.zone == "localtime" { // newPlan accepts it, since stored schedules may have it
+		return invalid(`zone "localtime": would mean the zone of whichever node leads; name a zone, such as Europe/Berlin`)
+	}
 	p, err := newPlan(s, time.Unix(0, 0))
 	if err != nil {
 		return err

@@ -46,6 +46,7 @@ func TestBadSpecsAreRefused(t *testing.T) {
 		{func(s *edriv1.ScheduleSpec) { s.Cron, s.At = "", -1 }, "at: is not within"},
 		{func(s *edriv1.ScheduleSpec) { s.Zone = "Mars/Olympus" }, `zone "Mars/Olympus": is unknown`},
 		{func(s *edriv1.ScheduleSpec) { s.Zone = "Local" }, `zone "Local": is unknown`},
+		{func(s *edriv1.ScheduleSpec) { s.Zone = "localtime" }, `zone "localtime": would mean the zone of whichever node leads`},
 		{func(s *edriv1.ScheduleSpec) { s.Zone = "../../etc/passwd" }, `zone "../../etc/passwd": is unknown`},
 		{func(s *edriv1.ScheduleSpec) { s.ExcludeDates = []string{"2026-02-30"} }, `exclude_dates "2026-02-30"`},
 		{func(s *edriv1.ScheduleSpec) { s.ExcludeDates = []string{"2026-02-02/2026-02-01"} }, `exclude_dates "2026-02-02/2026-02-01"`},
