@@ -81,14 +81,18 @@ test("the options of a command", async (t) => {
 
 test("a restart uses the snapshot unless the code has changed", async (t) => {
   const file = `dist/test/${t.name}.mjs`;
-  t.cleanups.push(() => rmSync(file));
+  const [prices, rates] = ["prices", "rates"].map((part) => `${t.name}-${part}.mjs`);
+  for (const each of [file, `dist/test/${prices}`, `dist/test/${rates}`]) t.cleanups.push(() => rmSync(each));
   const missingSource = { version: 3, sources: ["missing.ts"], names: [], mappings: range(10).map(() => "AAAA").join(";") };
-  const run = (count: number, factor = 1) => {
+  const run = (count: number, factor = 1, importedFactor = 1) => {
+    writeFileSync(`dist/test/${prices}`, `export * from "./${rates}";`);
+    writeFileSync(`dist/test/${rates}`, `import "./${prices}"; export const rate = ${importedFactor};`);
     writeFileSync(
       file,
       `import { Client, decider } from "edri";
+      import { rate } from "./${prices}";
       let read = 0;
-      const amount = (n) => n * ${factor};
+      const amount = (n) => n * ${factor} * rate;
       const decide = (_, { length }) => Array.from({ length }, () => ({ type: "added", data: 1 }));
       const sums = decider({ events: ["added"], initial: () => 0, evolve: (sum, { data }) => (read++, sum + amount(data)), decide, snapshots: "${t.name}" });
       const client = new Client();
@@ -105,6 +109,7 @@ test("a restart uses the snapshot unless the code has changed", async (t) => {
   await run(250);
   deepEqual([await run(1), await run(0)], ["251 251", "251 1"]);
   deepEqual([await run(0, 2), await run(0), await run(0, 2)], ["502 251", "251 1", "502 1"]); // as in a rolling deploy
+  deepEqual([await run(0, 2, 3), await run(0, 2, 3)], ["1506 251", "1506 1"]);
 });
 
 test("a snapshot of other code is used only if its events are gone", async (t) => {
