@@ -44,12 +44,14 @@ type applier struct {
 	batch            []log.Record // records appended since the last Publish
 	changed          bool         // the state has changed since the last Publish
 	notes            []note       // change notifications (Tx.Note) that are not delivered yet
+	refusalNotes     []note       // the notes of the current commit that no rollback drops
 	observed         []any        // buffer that notify reuses
 
 	// These fields describe the Raft entry that is being applied.
 	now        int64
 	principal  string         // sender of the current commit
 	together   []codec.Op     // the commit's operations, if it is all-or-nothing; see Tx.Beside
+	running    int            // the index of the running operation in its commit
 	cause      event.Position // the event whose delivery the commit ends; see Tx.Settles
 	first      event.Position // position of the commit's first event, see guard.go
 	refusals   codec.Refusals // invalid events of the current operation

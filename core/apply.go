@@ -217,7 +217,7 @@ func (c *applier) execute(m *codec.Commit, s *sessions.Session) ([]byte, error) 
 	for i, o := range m.Ops {
 		var r codec.OpResult
 		var err error
-		c.refusals = refusals.Cut(i)
+		c.running, c.refusals = i, refusals.Cut(i)
 		if o.Number == ops.Append {
 			f := event.ParseFingerprint(m.Fingerprints[appends*codec.FingerprintBytes:])
 			appends++
@@ -252,6 +252,7 @@ func (c *applier) execute(m *codec.Commit, s *sessions.Session) ([]byte, error) 
 	} else {
 		c.discard(began)
 	}
+	c.notes, c.refusalNotes = append(c.notes, c.refusalNotes...), nil
 	start := len(c.results)
 	c.results = c.encoder.AppendResult(c.results, m.Session, m.Sequence, c.meta.Mark.Last, c.opResults, failed)
 	return c.resultSince(start), nil

@@ -6,8 +6,8 @@ import (
 )
 
 // A note is an in-memory change notification, which an operation queues with Tx.Note. StateMachine.Observe receives, in
-// order, the machine's notes from a batch of Raft entries. Notes of failed operations and commits are left out. Observe
-// also gets the index of the batch's last entry.
+// order, the machine's notes from a batch of Raft entries. Notes of failed operations and commits are left out, except
+// those of Tx.NoteRefusal. Observe also gets the index of the batch's last entry.
 //
 // The goroutine that applies entries calls Observe after readers can see the changes. It does so before the node's
 // Applied channel closes, and before callers get their results. Observe must not block, and must not keep the slice.
@@ -42,6 +42,13 @@ const maxNotes = 4096
 func (t *Tx) Note(what any) {
 	if i := t.applier.mux.byName[t.machine]; t.applier.mux.machines[i].Observe != nil {
 		t.applier.notes = append(t.applier.notes, note{machine: i, what: what})
+	}
+}
+
+// NoteRefusal is like Note, but the notification is also delivered if the operation or its commit fails.
+func (t *Tx) NoteRefusal(what any) {
+	if i := t.applier.mux.byName[t.machine]; t.applier.mux.machines[i].Observe != nil {
+		t.applier.refusalNotes = append(t.applier.refusalNotes, note{machine: i, what: what})
 	}
 }
 

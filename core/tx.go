@@ -52,6 +52,26 @@ func (t *Tx) Beside(number uint32) []byte {
 	return nil
 }
 
+// InGroup is like Beside, but searches only the running operation's group. Each operation with the number head begins
+// a group, and earlier operations belong to the first group. For example, a client may put several acknowledgements
+// into one commit, each followed by its effects.
+func (t *Tx) InGroup(head, number uint32) (body []byte) {
+	hasHead := false
+	for i, o := range t.applier.together {
+		if o.Number == head && hasHead {
+			if i > t.applier.running {
+				break
+			}
+			body = nil
+		}
+		hasHead = hasHead || o.Number == head
+		if o.Number == number && body == nil {
+			body = o.Body
+		}
+	}
+	return body
+}
+
 // Position returns the position of the last event, including the events that this commit has appended so far.
 func (t *Tx) Position() event.Position { return t.applier.lastPosition() }
 

@@ -260,6 +260,8 @@ const (
 	LongEndings = 8
 	// ExpiredRepeats lets the repeat of an idempotency key send a new attempt if the request has expired without effects.
 	ExpiredRepeats = 8
+	// EffectsOncePerCall lets a subscription that does not respond commit its effects for only one attempt of a request.
+	EffectsOncePerCall = 8
 	// UpdateInputs makes a run remember a hash of each update's input, so that it can refuse an id with other input.
 	UpdateInputs = 8
 	// UpdatesAfterDrain offers deferred updates to a run again if the run goes on instead of ending.

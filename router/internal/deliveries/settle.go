@@ -51,7 +51,7 @@ func (m *Machine) Settle(tx *core.Tx, o routerop.Settle) ([]byte, error) {
 	if err := requests.CheckOnlyAnswer(tx, &o, t.Generation); err != nil {
 		return nil, err
 	}
-	if err := requests.NoteRepeatedEffects(tx, &o, t.Generation); err != nil {
+	if err := requests.CheckEffectsOnce(tx, &o, t.Generation); err != nil {
 		return nil, err
 	}
 	if tx.Feature() >= feature.Causes {

@@ -150,8 +150,8 @@ func (a *deadRequests) proposeAnswer(p event.Position, op uint32, body []byte) {
 	})
 }
 
-// supersede runs when one attempt of a retried request has been answered. It tells the members that work on the other
-// attempts to stop, and skips these attempts.
+// supersede runs when one attempt of a retried request has been answered, or has had the subscription's effects. It
+// tells the members that work on the other attempts to stop, and skips these attempts.
 func (d *dispatcher) supersede(n note.Superseded) {
 	q := d.subs.byGeneration[n.Generation]
 	if q == nil {

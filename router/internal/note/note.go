@@ -95,6 +95,7 @@ type Declined struct{ Position event.Position }
 type Request struct{ Position event.Position }
 
 // Repeated tells the leader that a subscription has acknowledged a request's retry with effects, but no response.
+// It occurs only below feature.EffectsOncePerCall.
 type Repeated struct {
 	Generation   uint64
 	First, Retry event.Position

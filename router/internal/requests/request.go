@@ -75,6 +75,10 @@ func (m *Machine) Respond(tx *core.Tx, o routerop.Respond) ([]byte, error) {
 	case succeeds(o.Event):
 		position, err := m.answerCall(tx, c, o)
 		return responded(position, ""), err
+	default:
+		if err := allowEffectsAgain(tx, c, o.Request); err != nil {
+			return nil, err
+		}
 	}
 	r, ok, err := rows.GetRequest(tx, o.Request)
 	if err != nil {

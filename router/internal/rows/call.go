@@ -16,7 +16,7 @@ import (
 // first attempt, so new rows are adjacent in the table. The stored layout is:
 //
 //	version | uvarints: 0, last, answered, response, keep, until, ClaimedBy, ClaimedAt | owner |
-//	texts: hash, holder, index | if not 0: flags (1: HasEffects, 2: SharesID)
+//	texts: hash, holder, index | if not 0: flags (1: HasEffects, 2: SharesID) | uvarints: Acted
 //
 // Each later attempt has a row that points to the call's row:
 //
@@ -38,9 +38,12 @@ type Call struct {
 	// Index is the key of the row by which a retry from a linked cluster finds this record. It is empty if the request
 	// began in this cluster.
 	Index string
-	// HasEffects says that a handler has committed effects for an attempt without responding. It is recorded for calls
-	// with OwnerTimer, from feature.ExpiredRepeats on.
+	// HasEffects says that a handler has committed effects for an attempt without responding. It is recorded from
+	// feature.ExpiredRepeats on.
 	HasEffects bool
+	// Acted lists the generations of the subscriptions that may commit no more effects without responding. It is
+	// recorded from feature.EffectsOncePerCall on, and is empty unless HasEffects is set.
+	Acted []uint64
 	// SharesID says that subscriptions with the same name give the call the same effect id in every cluster. It is set
 	// for the calls that begin from feature.SharedRequestIDs on, unless they expect several responses.
 	SharesID bool
@@ -81,6 +84,9 @@ func PutCall(tx *core.Tx, c *Call) {
 	}
 	if flags != 0 {
 		row = append(row, flags)
+	}
+	for _, generation := range c.Acted {
+		row = binary.AppendUvarint(row, generation)
 	}
 	tx.Put(CallKey(c.First), row)
 }
@@ -135,6 +141,9 @@ func readCall(get func(key []byte) ([]byte, error), attempt event.Position) (*Ca
 	if r.More() {
 		flags := r.Byte()
 		c.HasEffects, c.SharesID = flags&callHasEffects != 0, flags&callSharesID != 0
+	}
+	for r.More() {
+		c.Acted = append(c.Acted, r.Uvarint())
 	}
 	return c, r.Done(ErrCorrupt, "call")
 }
