@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/client/internal/encode"
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/freshpos"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/run/runwire"
 	"github.com/edri-io/edri/internal/format/spans"
@@ -146,7 +147,7 @@ func (c *Client) sendID(ctx context.Context, stream string, e event.Event, o Cal
 // not_found. It is also not_found if the position has no request or is beyond the journal's end.
 //
 // If a restore loses the request during the wait, or after this client has sent it, the error is epoch_changed. The
-// same error occurs for a request that another principal has sent since a restore: see AttachID.
+// same error occurs for a request from after a restore, unless it is among this client's last 4,096: see AttachID.
 func (c *Client) Attach(ctx context.Context, request event.Position) (event.Recorded, error) {
 	outcome, err := c.RequestOutcome(ctx, request)
 	if err == nil && outcome.State == RequestOpen {
@@ -160,7 +161,11 @@ func (c *Client) Attach(ctx context.Context, request event.Position) (event.Reco
 
 // RequestOutcome returns the current state and responses of a request, without waiting.
 func (c *Client) RequestOutcome(ctx context.Context, request event.Position) (Outcome, error) {
-	return c.attach(ctx, request, c.sent.epochOf(request), -1)
+	epoch := c.sent.epochOf(request)
+	if epoch == nil && !freshpos.In(ctx) {
+		epoch = make([]byte, len(event.Epoch{})) // the cluster's first epoch
+	}
+	return c.attach(ctx, request, epoch, -1)
 }
 
 func (c *Client) call(ctx context.Context, stream string, e event.Event, o CallOptions, n int) (outcome Outcome, err error) {

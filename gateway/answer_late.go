@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/gateway/internal/headers"
 	"github.com/edri-io/edri/gateway/internal/limits"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
+	"github.com/edri-io/edri/internal/base/freshpos"
 )
 
 const (
@@ -122,7 +123,7 @@ func (x *exchange) await(rt *sitedef.Route, position event.Position, id string, 
 // attach waits for the request that has a position now. A restored cluster wants its epoch if another
 // principal has sent it, such as another gateway.
 func (s storedRequests) attach(ctx context.Context, position event.Position) (event.Recorded, error) {
-	answer, err := s.client.Attach(ctx, position)
+	answer, err := s.client.Attach(freshpos.With(ctx), position)
 	if event.CodeOf(err) != event.CodeEpochChanged {
 		return answer, err
 	}
@@ -171,7 +172,7 @@ func (x *exchange) later() error {
 	maps.Copy(x.fields, eventdata.FieldsOf(e.Data))
 	x.out().noteWrite() // the handler writes with its response, long after the first cookie
 	wait := rt.Wait
-	if o, err := x.client.RequestOutcome(x.context(), e.Position); err == nil && o.State != client.RequestOpen {
+	if o, err := x.client.RequestOutcome(freshpos.With(x.context()), e.Position); err == nil && o.State != client.RequestOpen {
 		wait = limits.AnswerTime // the route's wait may be too short even to fetch the answer
 	}
 	return x.showForm(rt.Form, x.await(rt, e.Position, e.ID, wait))

@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/gateway/internal/receive"
 	"github.com/edri-io/edri/gateway/internal/sitedef"
 	"github.com/edri-io/edri/gateway/internal/spool"
+	"github.com/edri-io/edri/internal/base/freshpos"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/managers"
 )
@@ -220,7 +221,7 @@ func (x *exchange) offerUntilAnswered(request event.Position) error {
 	}
 	h := x.Handler
 	files, err := x.offerFiles(func(ctx context.Context) error {
-		_, err := h.client.Attach(ctx, request)
+		_, err := h.client.Attach(freshpos.With(ctx), request)
 		return err
 	})
 	if err != nil {

@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -17,6 +19,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/freshpos"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
@@ -79,7 +82,7 @@ func TestAKeptTunnelsCommitsKeepTheirIDsAfterARestore(t *testing.T) {
 	}
 }
 
-func TestAfterARestoreOnlyTheSenderAttachesByABarePosition(t *testing.T) {
+func TestAfterARestoreAPositionAloneIsRefused(t *testing.T) {
 	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	as := func(name string) *client.Client {
@@ -102,13 +105,28 @@ func TestAfterARestoreOnlyTheSenderAttachesByABarePosition(t *testing.T) {
 	r.restore(r.backup())
 	ann, bob := as("ann"), as("bob")
 	id := send(bob)
-	if _, err := ann.RequestOutcome(ctx, id.Position); event.CodeOf(err) != event.CodeEpochChanged {
+	current := freshpos.With(ctx) // sends what the client of 0.7.0 sends
+	if _, err := ann.RequestOutcome(current, id.Position); event.CodeOf(err) != event.CodeEpochChanged {
 		t.Errorf("another principal: %v", err)
 	}
-	r.hasLogged(0, "without its epoch")
-	sure(bob.RequestOutcome(ctx, id.Position))
-	sure(bob.RequestOutcome(ctx, id.Position))
-	r.hasLogged(1, "without its epoch")
+	sure(bob.RequestOutcome(current, id.Position))
+	if _, err := bob.RequestOutcome(ctx, id.Position); event.CodeOf(err) != event.CodeEpochChanged {
+		t.Errorf("the sender: %v", err)
+	}
+	anonymous := send(r.client(io.Discard))
+	for fields, want := range map[string]string{
+		fmt.Sprint(`"position":`, anonymous.Position): "epoch_changed",
+		fmt.Sprint(`"position":`, kept.Position):      "deadline",
+		fmt.Sprintf(`"position":%d,"epoch":%q`, anonymous.Position, base64.StdEncoding.EncodeToString(anonymous.Epoch[:])): "deadline",
+	} {
+		url := "http://" + strings.TrimPrefix(r.address, "http://") + "/edri.v1.Requests/Attach"
+		response := sure(http.Post(url, "application/json", strings.NewReader(`{"wait":-1,`+fields+`}`)))
+		got := response.Header.Get("Edri-Error-Code") + string(sure(io.ReadAll(response.Body)))
+		response.Body.Close()
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", fields, got, want)
+		}
+	}
 	sure(ann.RequestOutcomeID(ctx, id))
 	sure(ann.RequestOutcome(ctx, kept.Position))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/freshpos"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/forward"
@@ -106,7 +107,7 @@ func (f *forwarder) lookLate(ctx context.Context, d *managers.Delivery, r *forwa
 	if made == 0 {
 		return managers.Settlement{Verb: managers.Skip}
 	}
-	outcome, err := f.to.client.RequestOutcome(ctx, made)
+	outcome, err := f.to.client.RequestOutcome(freshpos.With(ctx), made)
 	if err != nil || len(outcome.Responses) == 0 {
 		return giveBack
 	}
@@ -210,7 +211,7 @@ func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorde
 				return response, err
 			}
 			if failed == nil {
-				if response, _ = f.to.client.Attach(ctx, made); response.Type != "" {
+				if response, _ = f.to.client.Attach(freshpos.With(ctx), made); response.Type != "" {
 					return response, nil
 				}
 			}

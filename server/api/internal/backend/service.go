@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -30,8 +29,6 @@ type Service struct {
 	Readers     *ReaderBudget
 	readiness   atomic.Pointer[readiness]
 	epochText   atomic.Pointer[string]
-	// AttachedBare holds the principals that the node has logged for attaching to a request without its epoch.
-	AttachedBare sync.Map
 }
 
 // New returns the state for a node's handlers, and registers their metrics.

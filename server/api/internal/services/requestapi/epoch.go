@@ -2,8 +2,12 @@ package requestapi
 
 import (
 	"context"
+	"strings"
+
+	"connectrpc.com/connect"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
@@ -32,16 +36,22 @@ func checkRequestEpoch(ctx context.Context, s *backend.Service, p event.Position
 	if want := event.Epoch(given); err != nil || want == epoch || want.IsZero() && !restored {
 		return err
 	}
+	if event.Epoch(given).IsZero() {
+		return errAmbiguous(p)
+	}
 	return event.Errorf(event.CodeEpochChanged,
 		"request %d is not in this cluster's history: the cluster was restored or replaced, and that position is now of epoch %s; the request may have had its effect", p, epoch)
 }
 
-// checkBarePosition refuses a position that may have named another request before a restore. Only the
-// sender of today's request may use it: released clients know no epochs.
+// checkBarePosition refuses a position that may have named another request before a restore. Only the Go client may
+// use it, for a request of its own principal. Gateways and links do so with positions that they have just learned.
 func checkBarePosition(ctx context.Context, s *backend.Service, p event.Position) error {
 	_, restored, err := epochAt(s, p)
 	if err != nil || !restored {
 		return err
+	}
+	if !isGoClient(ctx) {
+		return errAmbiguous(p)
 	}
 	if err := mayLearn(ctx, s, p, false); err != nil {
 		return err
@@ -49,16 +59,19 @@ func checkBarePosition(ctx context.Context, s *backend.Service, p event.Position
 	v := s.Config.Node.View()
 	defer v.Close()
 	q, found, err := router.RequestOf(v, p)
-	if err != nil || !found {
+	if err != nil || !found || q.Sender == "" || q.Sender == auth.CallerOf(ctx).Principal {
 		return err
 	}
-	if principal := auth.CallerOf(ctx).Principal; q.Sender == "" || q.Sender == principal {
-		if _, warned := s.AttachedBare.LoadOrStore(principal, true); !warned {
-			s.Config.Logger.Warn("a caller attaches to a request without its epoch; if the position is from before the restore, "+
-				"the caller gets the response to another request", "principal", principal, "request", p)
-		}
-		return nil
-	}
-	return event.Errorf(event.CodeEpochChanged,
-		"request %d is another sender's, and the position may be from before the cluster's restore; give the request's epoch too", p)
+	return errAmbiguous(p)
+}
+
+// isGoClient recognizes the Go client by what it has sent since 0.7.0: binary messages, and a limit for the answer.
+func isGoClient(ctx context.Context) bool {
+	call, ok := connect.CallInfoForHandlerContext(ctx)
+	return ok && call.RequestHeader().Get(wire.AnswerLimitHeader) != "" && !strings.Contains(call.RequestHeader().Get("Content-Type"), "json")
+}
+
+func errAmbiguous(p event.Position) error {
+	return event.Errorf(event.CodeEpochChanged, "the cluster was restored, so position %d may be that of a lost request, which may have had its effect; "+
+		"attach with the position and the epoch that you got when you sent the request", p)
 }
