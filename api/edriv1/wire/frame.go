@@ -193,6 +193,9 @@ func fromJSON(b []byte, c carrier) ([]byte, error) {
 	if err := protojson.Unmarshal(b, generated); err != nil {
 		return nil, fmt.Errorf("convert from json: %w", err)
 	}
+	if err := checkSelection(b, generated); err != nil {
+		return nil, err
+	}
 	return deterministic.Marshal(generated)
 }
 
