@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -87,6 +88,29 @@ func TestALateAnswerToARunsRequestHasOneEffect(t *testing.T) {
 		})
 		haveEffects(t, []*linked{bank}, "ann")
 	})
+}
+
+func TestAnObserverOfARunsRequestHasOneEffect(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	n := newLinked(t, single(t))
+	var attempts atomic.Int32
+	m := must[*managers.Manager](t)(managers.New("observer", managers.Config{Concurrency: 1}))
+	managers.Handle(m, reserve, func(_ context.Context, d managers.Delivery) (effects managers.Effects, _ error) {
+		attempts.Add(1)
+		effects.Emit("done", "done", d.Data)
+		return effects, nil
+	})
+	ctx, cancel := context.WithCancel(n.ctx)
+	var running sync.WaitGroup
+	running.Go(func() { _ = m.Run(ctx, n.Client) }) // members shows that it runs
+	t.Cleanup(func() { cancel(); running.Wait() })
+	n.members("observer", 1)
+	n.reserves(workflows.Retry{Attempts: 100, Initial: time.Millisecond})
+	await(n.ctx, t, "the end of three attempts", func() bool {
+		return attempts.Load() >= 3 && must[client.SubscriptionInfo](t)(n.Subscription(n.ctx, "observer", client.Linearizable)).Pending == 0
+	})
+	haveEffects(t, []*linked{n}, "ann")
 }
 
 func TestARetriedRunGetsTheLateAnswerToItsRequest(t *testing.T) {

@@ -9324,7 +9324,7 @@ type AttachRequest struct {
 	Position uint64 `protobuf:"varint,1,opt,name=position,proto3" json:"position,omitempty"`
 	// How long to wait, in nanoseconds; 0: until the outcome, negative: not at all.
 	Wait int64 `protobuf:"varint,2,opt,name=wait,proto3" json:"wait,omitempty"`
-	// As in RequestSent; 16 zero bytes: the cluster's first epoch; empty: any. The error is epoch_changed if
+	// As in RequestSent; 16 zero bytes or empty: the cluster's first epoch. The error is epoch_changed if
 	// the position is of another epoch.
 	Epoch         []byte `protobuf:"bytes,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
