@@ -261,6 +261,7 @@ const (
 	// ExpiredRepeats lets the repeat of an idempotency key send a new attempt if the request has expired without effects.
 	ExpiredRepeats = 8
 	// EffectsOncePerCall lets a subscription that does not respond commit its effects for only one attempt of a request.
+	// It also checks each response of a commit for an earlier answer, and not only the first.
 	EffectsOncePerCall = 8
 	// UpdateInputs makes a run remember a hash of each update's input, so that it can refuse an id with other input.
 	UpdateInputs = 8

@@ -112,3 +112,24 @@ func TestEachAcknowledgementOfACommitHasItsOwnEffects(t *testing.T) {
 		t.Error("the ignored request has had no effects")
 	}
 }
+
+func TestASecondAnswerIsRefusedBehindAnotherAnswerOfItsCommit(t *testing.T) {
+	t.Parallel()
+	s := newStageAt(t, feature.EffectsOncePerCall)
+	s.subscribe("clerks", patientClerks())
+	c := s.join("clerks", "c", 10)
+	ack := func(call byte) *edriv1.Settle {
+		defer s.pass(time.Minute)
+		return c.settlement(s.attempt(ids.Hash{call}), edriv1.Settle_ACK)
+	}
+	answerBoth := func(b, a *edriv1.Settle) bool { // the leader stores all deliveries up to the first settlement
+		return c.acksWith(a, response(a.Position, fmt.Sprint("r", a.Position)),
+			&edriv1.Op{Op: &edriv1.Op_Settle{Settle: b}}, add(fmt.Sprint("e", b.Position)), response(b.Position, fmt.Sprint("r", b.Position)))
+	}
+	if !answerBoth(ack(1), ack(2)) {
+		t.Fatal("the answers to two different requests were refused")
+	}
+	if answerBoth(ack(3), ack(3)) {
+		t.Error("both attempts of a request have had their effects")
+	}
+}

@@ -27,6 +27,9 @@ func succeeds(response []byte) bool {
 // without reporting a failure.
 func CheckOnlyAnswer(tx *core.Tx, o *routerop.Settle, generation uint64) error {
 	body := tx.Beside(ops.Respond)
+	if own := tx.InGroup(ops.Settle, ops.Respond); own != nil && tx.Feature() >= feature.EffectsOncePerCall {
+		body = own // the commit may answer several requests
+	}
 	if body == nil || tx.Feature() < feature.Calls {
 		return nil
 	}
