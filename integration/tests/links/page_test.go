@@ -71,7 +71,7 @@ func TestCommandsOfTheLinksPageRun(t *testing.T) {
 	s.Run(t, commands)
 	printed, err := os.ReadFile(filepath.Join(s.Dir, "commands.log"))
 	harness.Must(t, err)
-	for _, b := range harness.ChapterOf(t, linksPage, "around a switch").Blocks {
+	for _, b := range harness.ChapterOf(t, linksPage, "Hub and spoke").Blocks {
 		if shown := strings.Join(b.Lines, "\n") + "\n"; b.Language == "mermaid" && !strings.Contains(string(printed), shown) {
 			t.Errorf("no command printed the graph:\n%s", printed)
 		}
