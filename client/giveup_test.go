@@ -79,7 +79,7 @@ func TestALongWaitOutlivesBrokenConnections(t *testing.T) {
 func TestAnIdleClientForgetsItsLastBrokenConnection(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	const giveUpAfter = time.Second
+	const giveUpAfter = 3 * time.Second
 	cluster := newFakeCluster(t, 1)
 	var refuse atomic.Bool
 	var conn atomic.Pointer[context.Context]
