@@ -69,11 +69,6 @@ declare module "node:fs" {
   export function readFileSync(path: string): Uint8Array;
 }
 
-declare module "node:path" {
-  export function dirname(path: string): string;
-  export function resolve(...paths: string[]): string;
-}
-
 declare module "node:tls" {
   export function createSecureContext(options: object): unknown;
 }
