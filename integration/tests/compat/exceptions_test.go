@@ -37,8 +37,8 @@ var exceptions = []exception{
 	{
 		page:      "guides/protocols/http-consume.md",
 		typist:    "http",
-		failure:   "lacks the stored filter's condition on the type",
-		changelog: "A definition must not widen a subscription by omission.",
+		failure:   "lacks the stored ordering key",
+		changelog: "A definition must not drop a subscription's ordering key by omission.",
 		steps:     []edit{{"docs/guides/protocols/http-consume.md", `Update '{"name":"billing",`, `Update '{"name":"billing","force":true,`}},
 	},
 	{
