@@ -17,13 +17,6 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-func (r *restorable) hasLogged(want int, text string) {
-	r.Helper()
-	if got := strings.Count(r.log.String(), text); got != want {
-		r.Errorf("the log has %q %d times, want %d:\n%s", text, got, want, &r.log)
-	}
-}
-
 func TestATunnelsCommitsBeforeItsFirstMessageTakeEffectOnce(t *testing.T) {
 	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
