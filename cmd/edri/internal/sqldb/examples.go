@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/edri-io/edri/cmd/edri/internal/sqldb/flow"
 )
@@ -141,6 +142,12 @@ func (e example) isCode() bool {
 	return e.kind == numeralKind && e.from.words == maxWords && strings.ContainsAny(e.text(), "eE")
 }
 
+// isAmount reports whether a word is a number with a currency sign, a percent sign, a decimal comma or separated thousands.
+func (e example) isAmount() bool {
+	digits := strings.TrimFunc(e.text(), func(r rune) bool { return r == ' ' || r == '%' || unicode.Is(unicode.Sc, r) })
+	return e.kind == wordKind && (decimalPoint().MatchString(digits) || decimalComma().MatchString(digits))
+}
+
 // mayBeLeftOut reports whether the statement itself tests for such a value, so that it may not reach its other uses.
 func (e example) mayBeLeftOut() bool {
 	isWord := (e.kind == wordKind || e.kind == emptyKind) && !e.looksLikeContainer()
@@ -197,6 +204,8 @@ type source struct {
 	container    string // the first JSON array or object at a path
 	examples     []example
 	words        int
+	// amountLength is that of the first amount, or -1 once an amount of another length has joined a full list of words.
+	amountLength int
 	// bounds are constants that the values are compared with. A value also becomes an example if it compares wrongly with a bound.
 	bounds []bound
 	// searched has the constants that the statement looks for with = or in, as strings and float64s.
@@ -262,7 +271,7 @@ func (s *source) mayBeNew(text string) bool {
 	if s.isTimeColumn && len(s.bounds) == 0 && len(s.examples) > 0 {
 		return strings.HasSuffix(text, " 00:00:00") != s.examples[0].midnight || hasOffset(text)
 	}
-	if text == "" || text[0] <= '9' {
+	if text == "" || text[0] <= '9' || s.amountLength > 0 {
 		return true
 	}
 	return s.words < maxWords && !s.hasWord(text)
@@ -279,8 +288,15 @@ func (s *source) hasWord(word string) bool {
 
 func (s *source) keep(e example) {
 	if e.kind == wordKind {
-		if s.words < maxWords && !s.hasWord(e.text()) {
+		switch {
+		case s.words < maxWords && !s.hasWord(e.text()):
 			s.words++
+			s.examples = append(s.examples, e)
+			if s.amountLength == 0 && e.isAmount() {
+				s.amountLength = len(e.text())
+			}
+		case s.amountLength > 0 && len(e.text()) != s.amountLength && e.isAmount():
+			s.amountLength = -1
 			s.examples = append(s.examples, e)
 		}
 		return

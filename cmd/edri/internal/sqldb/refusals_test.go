@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -129,6 +130,23 @@ func TestDatesInOtherFormsAreNotMisread(t *testing.T) {
 		f.want(count+"data->>"+right, "1")
 	}
 	f.want("select count(*) from events group by data->>'named' order by 1", "1", "1")
+}
+
+func TestAmountsAreNotOrderedAsText(t *testing.T) {
+	f := setup(t, Config{})
+	for n := range 2 * maxWords {
+		f.add("a", "t", fmt.Sprintf(`{"euros":"€9.%02d"}`, n))
+	}
+	f.add("a", "t", `{"euros":"€10.00","dollars":"$9.50","grouped":"993,000","mixed":"950.00","even":"$12.50","version":"1.9.2"}`)
+	f.add("a", "t", `{"dollars":"$120.00","grouped":"898,508,000","mixed":"1,200.00","even":"$40.00","version":"1.10.2"}`)
+	for _, field := range []string{"euros", "dollars", "grouped", "mixed"} {
+		f.wantRefusal("select max(data->>'"+field+"') from events", "compared as text")
+		f.wantRefusal("select id from events order by data->>'"+field+"'", "compared as text")
+	}
+	f.wantRefusal("select id from events where data->>'even' > '$9'", "compared as text")
+	f.want("select max(data->>'even') from events", "$40.00")
+	f.want("select max(data->>'version') from events", "1.9.2")
+	f.want("select count(distinct data->>'dollars') from events", "2")
 }
 
 func TestANumberAmongNamesIsNoMistake(t *testing.T) {

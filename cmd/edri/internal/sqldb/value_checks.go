@@ -71,6 +71,8 @@ func (vc *valueChecker) checkValues() {
 				}
 				vc.checkDates(c, a, b)
 				vc.checkDates(c, b, a)
+				vc.checkAmountOrder(c, a, b)
+				vc.checkAmountOrder(c, b, a)
 				if a.kind == b.kind {
 					vc.checkTextOrder(c, a, b)
 					vc.checkMilliseconds(a, b)
@@ -184,7 +186,20 @@ func (vc *valueChecker) checkTextOrder(c flow.Comparison, a, b example) {
 	case a.kind == numeralKind && vc.db.zone.mayDiffer(c.Relation, a, b):
 		vc.refuse("numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; %s", varying(a, b), vc.advise(varying(a, b), numeralKind))
 	case a.kind == timeKind && vc.db.zone.mayDiffer(c.Relation, a, b):
-		vc.refuse("%v is compared as text with a time of another form, %v; write datetime(%s, 'subsec') and datetime(%s, 'subsec')", a, b, vc.expressionOf(a), vc.expressionOf(b))
+		var zone string
+		if vc.db.cfg.Zone == nil && (a.zone == "") != (b.zone == "") {
+			zone = ", and add --zone unless the time without an offset is in UTC"
+		}
+		vc.refuse("%v is compared as text with a time of another form, %v; write datetime(%s, 'subsec') and datetime(%s, 'subsec')%s",
+			a, b, vc.expressionOf(a), vc.expressionOf(b), zone)
+	}
+}
+
+// checkAmountOrder judges texts such as $9.50 and 1,200. They sort rightly only if their digits stand at the same places.
+func (vc *valueChecker) checkAmountOrder(c flow.Comparison, a, b example) {
+	ordered := (c.Relation == flow.Less || c.Relation == flow.Sorted) && c.Collation != "decimal"
+	if ordered && a.isAmount() && (b.kind == numeralKind || b.isAmount()) && a.layout() != b.layout() {
+		vc.refuse("amounts such as %v are compared as text, in which 9 is greater than 10; %s", varying(a, b), vc.advise(varying(a, b), numeralKind))
 	}
 }
 

@@ -125,6 +125,12 @@ func TestTheRepeatedHourKeepsItsOrder(t *testing.T) {
 	f.want("select max(e._time) from events e where position < 3", "2026-10-25 02:15:00+01:00")
 }
 
+func TestTheRemedyForATimeWithoutAnOffsetAsksForItsZone(t *testing.T) {
+	f := setup(t, Config{})
+	f.add("a", "t", `{"at":"2026-07-01T12:00:00-07:00"}`)
+	f.wantRefusal("select 1 from events where data->>'at' = '2026-07-01 19:00:00'", "add --zone")
+}
+
 func TestATimeInTheRepeatedHourHidesNoOtherTimeWithItsOffset(t *testing.T) {
 	f := setup(t, inZone("Europe/Berlin"))
 	f.add("a", "t", `{"at":"2026-10-25 02:15:00+01:00","due":"2026-07-02"}`)
