@@ -36,7 +36,7 @@ func (sd *sender) acceptSpellings(ctx context.Context, lines []line, results []c
 		for r.Next() {
 			stored := r.Event()
 			for _, i := range conflicts[stored.Position] {
-				if lines[i].isSpellingOf(&stored, sd.twins) {
+				if lines[i].isSpellingOf(&stored) {
 					results[i] = client.OpResult{Appended: client.Appended{Position: stored.Position, Duplicate: true}}
 				}
 			}
@@ -49,11 +49,11 @@ func (sd *sender) acceptSpellings(ctx context.Context, lines []line, results []c
 	return nil
 }
 
-// isSpellingOf compares a line with a stored event. With twins, it also ignores whether an event has or lacks the content
-// type application/json. Parquet files do not record that difference.
-func (l *line) isSpellingOf(stored *event.Recorded, twins bool) bool {
+// isSpellingOf compares a line with a stored event. It ignores whether an event has or lacks the content type
+// application/json. Parquet files do not record that difference.
+func (l *line) isSpellingOf(stored *event.Recorded) bool {
 	stream, e, _ := l.op.Appends()
-	if twins && e.DataContentType+stored.DataContentType == "application/json" {
+	if e.DataContentType+stored.DataContentType == "application/json" {
 		e.DataContentType = stored.DataContentType
 	}
 	if event.IsJSONType(e.DataContentType) && filter.CanonicalJSON(e.Data) == filter.CanonicalJSON(stored.Data) {

@@ -125,6 +125,17 @@ func TestAStoredLineIsNoConflictIfItsIDIsUsedAgainLater(t *testing.T) {
 	}
 }
 
+func TestAnAddedContentTypeIsNoConflict(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	copied := s.file("copied", `{"specversion":"1.0","id":"1","source":"/import/sale","type":"sale","datacontenttype":"application/json","data":{"id":1,"n":2}}`, table.Options{})
+	copied.Table = nil
+	must(s.run(t.Context(), copied))
+	if got := must(s.run(t.Context(), s.file("rows", "id,n\n1,2\n", table.Options{Type: "sale", IDColumn: "id"}))); got.Duplicates != 1 {
+		t.Errorf("the source of the copied event gives %+v", got)
+	}
+}
+
 func TestAnotherSpellingOfANumberIsNoConflict(t *testing.T) {
 	t.Parallel()
 	s, o := newSite(t), table.Options{Type: "sale", IDColumn: "id"}

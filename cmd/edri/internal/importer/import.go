@@ -223,7 +223,6 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 		defer sd.skipped.known.close()
 	}
 	sd.total.unit = unit
-	_, sd.twins = u.(*parquetUnits)
 	err = sd.run(ctx)
 	bad.close()
 	im.remember(ctx, o.client, sd)

@@ -18,16 +18,24 @@ import (
 // ifNew is the remedy for a file that only looks like an imported file.
 const ifNew = "If all of its rows are new events, give --new-rows"
 
+// idSample is how many stored ids in a row must have a fixed spelling, before a table's earlier imports count as safe.
+const idSample = 1000
+
 // checkNew fails if a table that continues no earlier import may have rows that are stored under other ids.
 func (im *Import) checkNew(ctx context.Context, c *client.Client, earlier []*earlierTable) error {
 	own := im.tableName()
-	earlier = slices.DeleteFunc(earlier, func(e *earlierTable) bool { return e.hasIDs && own.hasIDs })
+	sharesIDs := func(e *earlierTable) bool { return e.hasIDs && own.hasIDs }
+	sample := 0
+	if slices.ContainsFunc(earlier, sharesIDs) {
+		sample = idSample
+	}
+	earlier = slices.DeleteFunc(earlier, sharesIDs)
 	if im.cfg.NewRows || own.rows == 0 {
 		return nil
 	}
 	hadNoIDs := slices.ContainsFunc(earlier, func(e *earlierTable) bool { return e.header == own.header })
-	if readAll := hadNoIDs || im.table.HasForeignIDs || !own.hasIDs && im.cfg.Producer == ""; readAll || len(earlier) > 0 {
-		if err := im.findStoredRows(ctx, c, earlier, readAll); err != nil {
+	if readAll := hadNoIDs || im.table.HasVaryingIDs || !own.hasIDs && im.cfg.Producer == ""; readAll || len(earlier) > 0 || sample > 0 {
+		if err := im.findStoredRows(ctx, c, earlier, readAll, sample); err != nil {
 			return err
 		}
 	}
@@ -44,8 +52,9 @@ func (im *Import) checkNew(ctx context.Context, c *client.Client, earlier []*ear
 }
 
 // findStoredRows reads the events of the table's source. It fails if one has a row's values but not its id, or if the
-// table has the columns of an import without ids. Without readAll, it ends at the first event of another origin.
-func (im *Import) findStoredRows(ctx context.Context, c *client.Client, earlier []*earlierTable, readAll bool) error {
+// table has the columns of an import without ids. Without readAll, it passes over sample events of
+// another origin in a row, and then ends. An id that may vary is always compared.
+func (im *Import) findStoredRows(ctx context.Context, c *client.Client, earlier []*earlierTable, readAll bool, sample int) error {
 	byPrefix := map[string]*earlierTable{}
 	for _, e := range earlier {
 		byPrefix[e.all] = e
@@ -57,13 +66,19 @@ func (im *Import) findStoredRows(ctx context.Context, c *client.Client, earlier 
 	defer events.Close()
 	events.OnWarning(func(string) {}) // checkNew deals with deleted and hidden events
 	copies, own := im.table.Copies(), strings.TrimSuffix(idPrefix(im.producer), "-")
-	for events.Next() {
+	for passed := 0; events.Next(); {
 		stored := events.Event()
 		prefix, _, numbered := strings.Cut(stored.ID, "-")
 		if e := byPrefix[prefix]; e != nil {
 			e.seen = true
 		} else if !readAll {
-			break
+			if sample == 0 || !table.IDMayVary(stored.ID) {
+				if passed++; passed > sample {
+					break
+				}
+				continue
+			}
+			passed = 0
 		}
 		if numbered && len(prefix) == len(own) && prefix != own {
 			copies.Add(prefix, &stored.Event)
@@ -76,7 +91,11 @@ func (im *Import) findStoredRows(ctx context.Context, c *client.Client, earlier 
 			return err
 		}
 		if row != 0 && row.content() != hashOfID(&stored.Event) {
-			return im.repeatError(fmt.Sprintf("row %d was imported before, as the event at position %d", row.position(), stored.Position), byPrefix[prefix])
+			evidence := fmt.Sprintf("row %d was imported before, as the event at position %d", row.position(), stored.Position)
+			if !im.numbersRows() && byPrefix[prefix] == nil {
+				evidence += fmt.Sprintf(" with the other id %q", stored.ID)
+			}
+			return im.repeatError(evidence, byPrefix[prefix])
 		}
 	}
 	prefix, err := copies.Find()

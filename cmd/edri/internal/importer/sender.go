@@ -42,7 +42,6 @@ type sender struct {
 	keepTimes bool
 	// checkTimes may forbid the times that the import adds. If it is nil, they are allowed.
 	checkTimes func() error
-	twins      bool // see line.isSpellingOf
 	// openRead reads the stored events for acceptSpellings. If it is nil, they are not compared.
 	openRead func(context.Context, client.Query) *client.Reader
 

@@ -220,6 +220,13 @@ func TestOtherColumnsOrIDsStoreNoRowTwice(t *testing.T) {
 		{"garbled", "k,v Plzeò,1 Äà,2", "k", ""},
 		{"garbled", "k,v Plzeň,1", "k", "imported before"},
 		{"garbled", "k,v Да,2", "k", "imported before"},
+		{"dates", "k,v 2012-01-13,1 2012-01-14,2", "k", ""},
+		{"dates", "k,v 1/13/2012,1 1/14/2012,2", "k", `other id "2012-01-13"`},
+		{"dates", "k,v 2012-01-14,2 2012-01-15,2", "k", ""},
+		{"zeros", "k,v 10115,a 00501,b", "k", ""},
+		{"zeros", "k,v 10115,a 501,b", "k", `other id "00501"`},
+		{"floats", "k,v 1,a 2,b", "k", ""},
+		{"floats", "k,v 1.0,a 2.0,b", "k", `other id "1"`},
 		{"foreign", "k,v Иван,1 Köln,2", "k", ""},
 		{"foreign", "k,v Петр,1 Köln,2", "k", ""},
 	} {

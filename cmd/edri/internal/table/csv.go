@@ -20,6 +20,8 @@ const (
 	freeGrowthBytes = 64 << 20
 	// maxListed is how many columns an error lists.
 	maxListed = 100
+	// maxNotes is how many rows of one cell, such as footnotes, may follow a row of totals.
+	maxNotes = 100
 )
 
 var totalsLabel = regexp.MustCompile(`(?i)^(grand )?(totals?|sum|summe|gesamt|gesamtsumme|totaal|totale):?$`)
@@ -147,27 +149,39 @@ func (t *Table) csvRows(in *records) func() (record, error) {
 	})
 }
 
-// withoutTotals leaves out a last row of totals, unless the options keep it.
+// withoutTotals leaves out a last row of totals and the notes below it, unless the options keep them.
 func (t *Table) withoutTotals(next func() (record, error)) func() (record, error) {
 	if t.options.Totals == "keep" {
 		return next
 	}
-	ahead, aheadErr := next()
+	var ahead []record
+	var aheadErr error
+	has := func(n int) bool {
+		for len(ahead) <= n && aheadErr == nil {
+			var r record
+			if r, aheadErr = next(); aheadErr == nil {
+				ahead = append(ahead, r)
+			}
+		}
+		return len(ahead) > n
+	}
 	return func() (record, error) {
-		r, err := ahead, aheadErr
-		if err != nil {
-			return r, err
+		if !has(0) {
+			return record{}, aheadErr
 		}
-		ahead, aheadErr = next()
-		if !errors.Is(aheadErr, io.EOF) {
-			return r, nil
+		r, below := ahead[0], 1
+		for below <= maxNotes && has(below) && ahead[below].filled() == 1 && r.filled() > 1 {
+			below++
 		}
-		label := trim(r.cells[slices.IndexFunc(r.cells, func(cell string) bool { return trim(cell) != "" })])
-		if !totalsLabel.MatchString(label) {
-			return r, nil
+		if !has(below) && errors.Is(aheadErr, io.EOF) {
+			label := trim(r.cells[slices.IndexFunc(r.cells, func(cell string) bool { return trim(cell) != "" })])
+			if totalsLabel.MatchString(label) {
+				t.totals, ahead = example{r.place, label}, nil
+				return record{}, io.EOF
+			}
 		}
-		t.totals = example{r.place, label}
-		return record{}, io.EOF
+		ahead = slices.Delete(ahead, 0, 1)
+		return r, nil
 	}
 }
 

@@ -22,6 +22,10 @@ func (t *Table) checkHeader(first record) {
 		}
 	}
 	onlyWords := !slices.ContainsFunc(first.cells, func(cell string) bool { return typeOf(cell) != typeString })
+	if onlyWords && t.layout.spaced && len(t.columns) > 1 && first.filled() == len(t.columns) {
+		t.doubt(twoHeaders, header.line, first.line)
+		return
+	}
 	for i, c := range t.columns {
 		if t.mayBeValue(i) {
 			t.doubt("%s, which does not look like a column's name: give --header-line, or --columns if the file has no header", example{header.place, t.names[i]})

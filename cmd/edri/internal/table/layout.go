@@ -23,6 +23,7 @@ type layout struct {
 	separator byte
 	header    record
 	titles    []record // above the header
+	spaced    bool     // an empty line follows the header, but not the next row
 	width     int      // the most frequent number of cells
 	regular   int      // records with that number; 0 if it is 1
 }
@@ -73,7 +74,13 @@ func tryLayout(sample []byte, separator byte, from int, untitled bool) layout {
 	at := slices.IndexFunc(rows, func(r record) bool { return untitled || l.mayBeHeader(r, extent) })
 	at = max(at, 0)
 	l.header, l.titles = rows[at], rows[:at]
+	l.spaced = at+2 < len(rows) && !rows[at+1].follows(rows[at]) && rows[at+2].follows(rows[at+1])
 	return l
+}
+
+// follows reports whether a record begins in the line after another record.
+func (r record) follows(above record) bool {
+	return r.line == above.line+1+strings.Count(strings.Join(above.cells, ""), "\n")
 }
 
 // mayBeHeader reports whether a record names enough columns. Most rows have values up to extent.

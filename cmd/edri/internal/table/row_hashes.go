@@ -32,6 +32,18 @@ func StoredMark(e *event.Event) uint64 { return markOf(e, isWestern) }
 // RowMarks returns the marks that a row's event has if it was stored as it is, and if it was stored garbled.
 func RowMarks(e *event.Event) [2]uint64 { return [2]uint64{markOf(e, isWestern), markOf(e, isForeign)} }
 
+// IDMayVary reports whether a copy of a file may spell an id in another way. Text outside ASCII depends on the encoding,
+// and a spreadsheet program rewrites dates, leading zeros and fractions.
+func IDMayVary(id string) bool {
+	switch {
+	case id == "":
+		return false
+	case isDigits(id):
+		return len(id) > 1 && id[0] == '0'
+	}
+	return strings.ContainsFunc(id, isForeign) || typeOf(id) != typeString
+}
+
 func isForeign(r rune) bool { return r >= utf8.RuneSelf }
 
 func isWestern(r rune) bool {
@@ -65,10 +77,12 @@ func hashOfWords(cell string, isUnknown func(rune) bool) (sum uint64) {
 	return sum
 }
 
-// appendWord leaves out a number's decimal point, and the zeros that end its fraction.
+// appendWord leaves out a number's decimal point, its leading zeros, and the zeros that end its fraction.
 func appendWord(b []byte, word string, isUnknown func(rune) bool) []byte {
 	if whole, fraction, _ := strings.Cut(word, "."); isDigits(strings.TrimPrefix(whole, "-")) && isDigits(fraction) {
 		word = whole + strings.TrimRight(fraction, "0")
+	} else if len(word) > 1 && word[0] == '0' && isDigits(word) {
+		word = strings.TrimLeft(word[:len(word)-1], "0") + word[len(word)-1:]
 	}
 	for _, r := range word {
 		if isUnknown(r) {

@@ -26,8 +26,8 @@ type Table struct {
 	Count    uint64 // of the rows below the header, without blank rows
 	Digests  Digests
 	Warnings []warnings.Finding
-	// HasForeignIDs: some id is not ASCII, so it depends on the file's encoding.
-	HasForeignIDs bool
+	// HasVaryingIDs: IDMayVary is true for some row's id.
+	HasVaryingIDs bool
 
 	open    func() (io.Reader, error)
 	options Options
@@ -151,7 +151,7 @@ func (t *Table) observeCells(r record) (eventType string) {
 	if cell := t.timeCell(r); t.dateAt >= 0 && cell != "" {
 		t.times.observe(example{r.place, cell})
 	}
-	t.HasForeignIDs = t.HasForeignIDs || strings.ContainsFunc(t.cell(r, t.idAt), isForeign)
+	t.HasVaryingIDs = t.HasVaryingIDs || IDMayVary(t.cell(r, t.idAt))
 	eventType = t.options.Type + t.cell(r, t.typeAt)
 	if !t.eventTypes[eventType] && len(t.eventTypes) < maxEventTypes && event.CheckName("type", eventType) == nil {
 		t.eventTypes[eventType] = true
