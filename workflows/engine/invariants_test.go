@@ -70,7 +70,7 @@ func (c *census) read() {
 	}
 	it.Close()
 	for key := range c.rows {
-		if len(key) > 9 && (key[0] == rows.KindLook || strings.IndexByte("tqvcuFP", key[0]) >= 0) {
+		if len(key) > 9 && (key[0] == rows.KindLook || isHeld(key) || strings.IndexByte("tqvcuFP", key[0]) >= 0) {
 			c.byRun[key[:9]] = append(c.byRun[key[:9]], key)
 		}
 	}
@@ -93,6 +93,8 @@ func (c *census) read() {
 		}
 	}
 }
+
+func isHeld(key string) bool { return key[0] == rows.KindEntry && len(key) > 17 }
 
 // of returns the keys of a kind and a run, in no order.
 func (c *census) of(kind byte, number uint64) []string {
@@ -216,6 +218,19 @@ func (c *census) inbox(r *rows.Run) {
 		if e.Mail && !e.Carried {
 			mail, size = mail+1, size+uint64(len(e.Data))
 		}
+	}
+	held := c.of(rows.KindEntry, r.Number)
+	for _, key := range held {
+		c.need([]byte(key))
+		if e, _ := rows.ParseEntry(c.rows[key]); e.Mail {
+			mail, size = mail+1, size+uint64(len(e.Data))
+		}
+	}
+	if r.Marked(rows.MarkHolding) != (len(held) > 0) {
+		c.Errorf("%s: marks are %b with %d held inputs", r.Name(), r.Marks, len(held))
+	}
+	if len(held) > 0 && len(c.of(rows.KindLook, r.Number)) == 0 && !(r.Marked(rows.MarkNewEvent) && r.Is(rows.FlagReady)) {
+		c.Errorf("%s: neither a search nor a worker will release its inputs", r.Name())
 	}
 	if mail != r.Mail || size != r.MailBytes {
 		c.Errorf("%s: has %d signals and updates of %d bytes, the row says %d of %d", r.Name(), mail, size, r.Mail, r.MailBytes)
@@ -398,11 +413,6 @@ func (c *census) waits() {
 				c.Errorf("%q has %d late events, and %d timers", key, len(row)/8, late[key])
 			}
 			delete(late, key)
-		case rows.KindHeldTimer:
-			c.need([]byte(key))
-			if len(c.of(rows.KindLook, rows.LastNumber([]byte(key[:9])))) == 0 {
-				c.Errorf("no search will release the timer %x", key)
-			}
 		}
 	}
 	if c.view.Feature < feature.IndexedWaits && len(late) > 0 {
@@ -494,9 +504,6 @@ func (c *census) tableOfTimers() {
 		r := c.runs[binary.BigEndian.Uint64([]byte(key[1:9]))]
 		if r == nil {
 			continue // told already
-		}
-		if c.rows[string(rows.KindHeldTimer)+key[1:9]+string(row)] != nil {
-			continue
 		}
 		kind := byte(runtimers.Step)
 		switch {

@@ -176,6 +176,8 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 			d.versions.changed(n)
 		case note.Look:
 			wakeup.Send(d.looks)
+		case note.Ending:
+			d.releaseInputs(n.Number)
 		case func():
 			n()
 		}

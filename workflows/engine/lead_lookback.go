@@ -56,6 +56,13 @@ func (l *Leader) LookBack() (more bool, err error) {
 	return l.behind, err
 }
 
+// releaseInputs lets a run's worker get the run's held inputs. If the commit fails, the worker's next try to end the run
+// asks for it again.
+func (d *dispatcher) releaseInputs(number uint64) {
+	release := waits.Finding{Number: number}
+	d.node.Enqueue(ops.Looked, release.Encode(), func(*event.Error) {})
+}
+
 // propose commits the results of a search for past events that runs wait for, and reports whether all
 // commits succeeded.
 func (d *dispatcher) propose(ctx context.Context, found []waits.Finding) bool {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
@@ -114,14 +115,37 @@ func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint6
 	if err != nil {
 		return nil, err
 	}
+	held, err := heldForQuery(v, r)
+	if err != nil {
+		return nil, err
+	}
+	last := r.Last
+	if len(held) > 0 {
+		entries = append(entries, held...)
+		last = held[len(held)-1].Number
+	}
 	entries = firstEntries(slices.DeleteFunc(entries, func(e run.Entry) bool { return e.Number > through }))
 	d.asked++
-	q := &query{id: d.asked, run: r.Number, advance: r.Advance, through: min(through, r.Last), session: s, done: make(chan answer, 1)}
+	q := &query{id: d.asked, run: r.Number, advance: r.Advance, through: min(through, last), session: s, done: make(chan answer, 1)}
 	d.queries[d.asked] = q
 	state := stateOf(r)
 	state.Feature = v.Feature
 	s.tell(run.Message{Query: &run.Query{ID: d.asked, Run: state, Name: name, Input: input, Entries: entries}})
 	return q, nil
+}
+
+// heldForQuery returns a run's held inputs up to the last signal or update, which the query's caller may have sent.
+func heldForQuery(v *core.View, r *rows.Run) ([]run.Entry, error) {
+	if !r.Marked(rows.MarkHolding) {
+		return nil, nil
+	}
+	held, err := rows.HeldEntriesOf(v, r.Number)
+	for i, e := range slices.Backward(held) {
+		if e.Kind == run.KindSignal || e.Kind == run.KindUpdate {
+			return held[:i+1], err
+		}
+	}
+	return nil, err
 }
 
 // maxQueryEntryBytes limits the size of a run's unread inputs, such as signals, that are sent with a query. Workers do

@@ -110,7 +110,7 @@ func TestATimerComesAfterEarlierEventsAndBeforeLaterOnes(t *testing.T) {
 		"earlier event too late": {acts: "other ring a", after: true, want: "timer a"},
 		"old waits":              {acts: "upgrade other a ring", oldWaits: true, want: "a timer"},
 		"old backlog":            {acts: "other other2 a upgrade b ring", oldWaits: true, want: "a timer"},
-		"canceled timer":         {acts: "other a ring cancel", want: "a"},
+		"later signal":           {acts: "other a ring signal", want: "a timer signal"},
 		"dropped wait":           {acts: "other a ring drop", want: "timer"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -130,9 +130,7 @@ func TestATimerComesAfterEarlierEventsAndBeforeLaterOnes(t *testing.T) {
 				o.act(act)
 				o.check1(t)
 			}
-			o.catchUp(t)
-			equal(t, "inputs", o.inputs(), test.want)
-			equal(t, "held timers", o.count(rows.KindHeldTimer), 0)
+			equal(t, "inputs", o.workOff(t, false), test.want)
 		})
 	}
 }
@@ -142,15 +140,18 @@ func (o *lookbackScene) act(act string) {
 	case "ring":
 		*o.now += int64(time.Minute)
 		o.ring()
+	case "hour":
+		*o.now += int64(time.Hour)
+		o.ring()
 	case "elect":
 		o.Reopen()
 		o.elect()
 	case "upgrade":
 		o.Apply(core.FeatureCommit(feature.Newest, 0))
+	case "signal":
+		o.Must(signalRun("o-1", "go", ""))
 	case "cancel":
-		r := ownRecord("timer.canceled", `{"seq":2}`)
-		r.Do = &edriv1.RunRecord_CancelTimer{CancelTimer: 2}
-		o.mustStep("o-1", r)
+		o.cancelAll("o-1")
 	case "drop":
 		r := ownRecord("event.dropped", `{"seq":1}`)
 		r.Do = &edriv1.RunRecord_DropEvent{DropEvent: 1}
@@ -160,18 +161,6 @@ func (o *lookbackScene) act(act string) {
 	default:
 		o.Must(payment(act, "mine"))
 	}
-}
-
-func TestARunThatEndsLeavesNoHeldTimer(t *testing.T) {
-	t.Parallel()
-	o := setupCrowd(t, feature.Newest, bySuffix)
-	o.mustStep("o-1", bySuffix(1, "mine"), timerRecord(2, time.Minute))
-	o.act("a")
-	o.act("ring")
-	equal(t, "held timers", o.count(rows.KindHeldTimer), 1)
-	o.Must(terminateRun("o-1", ""))
-	equal(t, "held timers after the end", o.count(rows.KindHeldTimer), 0)
-	o.catchUp(t)
 }
 
 func TestOneEventReachesACrowd(t *testing.T) {

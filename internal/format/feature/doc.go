@@ -244,7 +244,7 @@ const (
 	// time has passed is a duplicate, and any other is refused.
 	DelayedRepeats = 8
 	// IndexedWaits indexes a wait for an event by all its equalities, and leaves large groups of waits to the leader. It
-	// holds a run's timers until the earlier events have reached the run's waits.
+	// holds a run's timers, and the inputs after them, until the earlier events have reached the run's waits.
 	IndexedWaits = 8
 	// UncheckedWhere lets a subscription store a where with unchecked(…).
 	UncheckedWhere = 8

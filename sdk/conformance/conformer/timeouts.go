@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"sync"
 	"time"
 
@@ -68,4 +69,33 @@ func manyWaits(ctx flow, _ any) (any, error) {
 	}
 	err := workflows.Await(ctx, func() bool { return len(got) == 3 })
 	return got, err
+}
+
+func votes(ctx flow, kinds []string) (any, error) {
+	limited, cancel := workflows.WithTimeout(ctx, time.Hour)
+	defer cancel()
+	info := workflows.Info(ctx)
+	match := workflows.Match{Type: "conform.voted", Values: map[string]string{"/run": info.ID}, After: info.Position}
+	var got []int
+	for _, kind := range kinds {
+		if kind == "signal" {
+			n, err := workflows.Signals[int](limited, "item").Receive(limited)
+			if err != nil {
+				return append(got, 0), nil
+			}
+			got = append(got, n)
+			continue
+		}
+		e, err := workflows.NextEvent(limited, match).Get(limited)
+		if err != nil {
+			return append(got, 0), nil
+		}
+		var vote struct{ N int }
+		if err := json.Unmarshal(e.Data, &vote); err != nil {
+			return nil, err
+		}
+		got = append(got, vote.N)
+		match.After = e.Position
+	}
+	return got, nil
 }

@@ -38,6 +38,7 @@ func all() []workflows.Defined {
 		define("clog", clog),
 		define("queue-timeout", queueTimeout),
 		define("many-waits", manyWaits),
+		define("votes", votes),
 		define("declared", declared),
 		define("verdicts", verdicts),
 		define("reminders", reminders),

@@ -56,6 +56,26 @@ def declare(app, begin, note, echo, record):
         return got
 
     @app.workflow()
+    async def votes(kinds: list[str]) -> list[int]:
+        got: list[int] = []
+
+        async def collect() -> None:
+            after = flow.info().position
+            for kind in kinds:
+                if kind == "signal":
+                    got.append(await flow.receive("item"))
+                    continue
+                vote = await flow.next_event("conform.voted", match={"/run": flow.info().id}, after=after)
+                got.append(vote.data["n"])
+                after = vote.position
+
+        try:
+            await asyncio.wait_for(collect(), HOUR)
+        except asyncio.TimeoutError:
+            got.append(0)
+        return got
+
+    @app.workflow()
     async def neighbour(other):
         await echo(None)
         await flow.spawn(other, id=flow.info().id + "/other")

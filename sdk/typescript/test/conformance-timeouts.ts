@@ -46,6 +46,28 @@ export function timeoutFlows(
     return got;
   });
 
+  const votes = workflow("votes", 1, async (ctx, kinds: string[]) => {
+    const got: unknown[] = [];
+    try {
+      await ctx.withTimeout("1h", async (ctx) => {
+        let after = ctx.info.position;
+        for (const kind of kinds) {
+          if (kind === "signal") {
+            got.push(await ctx.receive("item"));
+            continue;
+          }
+          const vote = await ctx.nextEvent<{ n: number }>("conform.voted", { match: { "/run": ctx.info.id }, after });
+          got.push(vote.data.n);
+          after = vote.position;
+        }
+      });
+    } catch (error) {
+      if (!(error instanceof Failure) || error.type !== "edri.timeout") throw error;
+      got.push(0);
+    }
+    return got;
+  });
+
   const neighbour = workflow("neighbour", 1, async (ctx, other: string) => {
     await ctx.run(echo, null);
     await ctx.spawn(other, null, { id: `${ctx.info.id}/other` });
@@ -63,5 +85,5 @@ export function timeoutFlows(
     await Promise.allSettled(Array.from({ length: 100 }, limited));
     return ctx.run(release, null);
   });
-  return [outlast, queueTimeout, manyWaits, neighbour, stuck, greedy, clog];
+  return [outlast, queueTimeout, manyWaits, votes, neighbour, stuck, greedy, clog];
 }

@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
@@ -80,10 +83,22 @@ func (x *execution) advanceRun(o runop.Advance) ([]byte, error) {
 	if err := offerDeferredUpdates(x.tx, r, &o); err != nil {
 		return nil, err
 	}
+	if r.Marked(rows.MarkNewEvent|rows.MarkHolding) && !moreFollows(&o) {
+		if err := waits.CodeWaits(x.tx, r); err != nil {
+			return nil, err
+		}
+	}
 	if o.Block != nil && r.Status == rows.StatusRunning {
 		err = x.block(r, o.Block.Reason, o.Block.Details)
 	}
 	return advanced(r), err
+}
+
+// moreFollows reports whether the worker's next commit has further records from the same inputs.
+func moreFollows(o *runop.Advance) bool {
+	return o.Busy && slices.ContainsFunc(o.Records, func(r runop.Record) bool {
+		return slices.Contains(strings.Fields(string(r.Calls)), ids.MoreFollows)
+	})
 }
 
 func (x *execution) advanceBy(r *rows.Run, o *runop.Record) error {

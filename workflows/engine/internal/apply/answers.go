@@ -130,6 +130,7 @@ func (x *execution) dropCall(r *rows.Run, seq uint64) error {
 	x.tx.Delete(rows.PairKey(rows.KindKept, r.Number, seq))
 	x.tx.Note(note.Step{Number: r.Number, Seq: seq})
 	err := cmp.Or(
+		rows.ReleaseAll(x.tx, r), // the operation's result must not come after the notice
 		x.cancelStepTimer(r, seq), x.calls.DropRequest(r, seq), waits.DropLateWait(x.tx, r, seq), waits.Drop(x.tx, r, seq),
 		x.permits.DropPermit(r, seq), failures.DropFailing(x.tx, r, seq),
 	)

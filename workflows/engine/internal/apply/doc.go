@@ -12,7 +12,8 @@
 //   - A run's history (its ranges of the stream run/ID) is all that a replay needs. It is pinned from its first event
 //     until the run is forgotten, and a purge of it is refused until then.
 //   - Inbox entries are numbered without gaps. Entries up to r.Last have arrived, and entries up to r.Read are
-//     consumed. A consumed entry has no row, unless it is a deferred update (carry_updates.go).
+//     consumed. A consumed entry has no row, unless it is a deferred update (carry_updates.go). Held entries get their
+//     numbers later (../rows/held.go), when a search or a worker's commit releases them.
 //   - Each open request, wait, child or timer has one row. The commit with its outcome adds one inbox entry.
 //   - An ended run has no entries, timers, requests or waits. Entries without a run were sent ahead to a future run, or
 //     a timer is deleting them.

@@ -32,7 +32,8 @@ func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 	if x.tx.Feature() >= feature.EndDespiteOwnEntries {
 		came = r.Came // Ignore inputs that this commit itself has caused, such as a child's end.
 	}
-	if came > r.Read && !c.Insist {
+	if (came > r.Read || r.Marked(rows.MarkHolding)) && !c.Insist {
+		noteRefusedEnd(x.tx, r)
 		return event.Errorf(event.CodeCheckFailed, "run %s has %d entries that it has not consumed", r.Name(), r.Last-r.Read)
 	}
 	failed := c.Status == rows.StatusFailed || c.Status == rows.StatusCanceled
@@ -59,6 +60,9 @@ func stopped(s rows.Status, reason string) runop.EndRun {
 // starts the next run.
 func (x *execution) end(r *rows.Run, c runop.EndRun) error {
 	r.Dirty = true
+	if err := rows.ReleaseAll(x.tx, r); err != nil {
+		return err
+	}
 	if c.Kind != "" {
 		if err := record(x.tx, r, c.Kind, rows.Now(x.tx), history.NoteData([]byte(c.Reason), nil)); err != nil {
 			return err

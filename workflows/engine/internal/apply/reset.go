@@ -80,7 +80,7 @@ func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
 	next := &rows.Run{
 		Number: x.tx.Incarnation(), Status: rows.StatusRunning, Version: r.Version, Started: x.tx.Stamp(),
 		ID: r.ID, Type: r.Type, Correlation: r.Correlation,
-		Parent: r.Parent, Seq: r.Seq, History: history, Events: events, Pin: r.Pin, Marks: r.Marks &^ (rows.MarkFailing | rows.MarkResolved | rows.MarkCancelCarried | rows.MarkDismissed | rows.MarkOldChain | rows.MarkOverdue),
+		Parent: r.Parent, Seq: r.Seq, History: history, Events: events, Pin: r.Pin, Marks: r.Marks &^ (rows.MarkFailing | rows.MarkResolved | rows.MarkCancelCarried | rows.MarkDismissed | rows.MarkOldChain | rows.MarkOverdue | rows.MarkNewEvent | rows.MarkHolding),
 	}
 	if x.tx.Feature() >= feature.ReplayRules {
 		if r.Rules() == replayrules.EachInput {

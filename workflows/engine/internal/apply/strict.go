@@ -1,10 +1,13 @@
 package apply
 
 import (
+	"slices"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
@@ -21,10 +24,14 @@ import (
 // Even without o.Strict, it refuses the result of a step that a person has completed in the meantime.
 func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	next := o.FirstUnconsumed(r)
-	if next > r.Last || !o.Strict && !r.Marked(rows.MarkRepaired) {
+	seesHeld := r.Marked(rows.MarkHolding) && slices.ContainsFunc(o.Records, func(r runop.Record) bool { return r.Do == runop.DoEnd })
+	if next > r.Last && !seesHeld || !o.Strict && !r.Marked(rows.MarkRepaired) {
 		return nil
 	}
-	_, hi := rows.PairsOf(rows.KindEntry, r.Number)
+	hi, afterHeld := rows.HeldKeys(r.Number)
+	if seesHeld {
+		hi = afterHeld
+	}
 	it := tx.Scan(rows.PairKey(rows.KindEntry, r.Number, next), hi, false)
 	defer it.Close()
 	for it.Next() {
@@ -39,10 +46,20 @@ func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 			return event.Errorf(event.CodeOverloaded, "run %s has another result of step %s, which its code has not seen", r.Name(), jsonread.Member(e.Data, "name").Text())
 		case !o.Strict:
 		case kind == run.KindSignal, kind == run.KindUpdate, kind == run.KindCancelRequested, kind == run.KindStepResolved:
+			if seesHeld {
+				noteRefusedEnd(tx, r)
+			}
 			return event.Errorf(event.CodeCheckFailed, "run %s has a %s that its code has not seen", r.Name(), kind)
 		}
 	}
 	return it.Err()
+}
+
+// noteRefusedEnd asks the leader to release the held inputs of a run that must see its inputs before it ends.
+func noteRefusedEnd(tx *core.Tx, r *rows.Run) {
+	if r.Marked(rows.MarkHolding) {
+		tx.NoteRefusal(note.Ending{Number: r.Number})
+	}
 }
 
 // hasResultOf reports whether the worker's commit has a result for a step that a person has completed by hand. The

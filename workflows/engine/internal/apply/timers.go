@@ -39,7 +39,7 @@ func (x *execution) fire(kind byte, payload []byte) error {
 	}
 	switch kind {
 	case runtimers.Step:
-		if held, err := waits.HoldTimer(x.tx, number, seq); held || err != nil {
+		if err := waits.BeforeTimer(x.tx, r); err != nil {
 			return err
 		}
 		return runtimers.StepFired(x.tx, r, number, seq)

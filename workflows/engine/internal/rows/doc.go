@@ -18,7 +18,7 @@
 //	                                   scheduled
 //	'o' BE8 number                     outcome of a run: result, error
 //	'b' BE8 number                     run that needs a worker, see ready.go
-//	'e' BE8 number, BE8 n              pending input of a run (an entry of its inbox)
+//	'e' BE8 number, BE8 n              pending input of a run (an entry of its inbox); see also held.go
 //	'S' BE8 number                     counts of a run's unread signals, see ../unread/counts.go
 //	'G' BE8 list, name, 0, BE8 order   a start whose signal is unread, see ../unread/starts.go
 //	's' BE8 number                     signals stored for a run's successor, see ../apply/carry.go
@@ -37,7 +37,7 @@
 //	'U' BE8 number, update id          BE8 number of the continued run that has the answer, by
 //	                                   the first run of its chain; see ../apply/carry_updates.go
 //	'I' BE8 number                     BE8 number under which the rows 'U' of a repaired chain stand
-//	'v', 'w', 'k', 'W', 'l', 'j', 'M'  waits for events, see ../waits/awaited.go
+//	'v', 'w', 'k', 'W', 'l', 'j'       waits for events, see ../waits/awaited.go
 //	'H' BE8 number                     earlier events that a run or its successor may read, see ../waits/backlog.go
 //	'x' field 0 value BE8 number       index, see index.go
 //	'z' type 0 BE8 when, BE8 number    run of the type that has ended

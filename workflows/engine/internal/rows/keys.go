@@ -41,7 +41,6 @@ const (
 	KindWants      = 'W'
 	KindLate       = 'l'
 	KindLook       = 'j'
-	KindHeldTimer  = 'M'
 	KindBacklog    = 'H'
 	KindBulk       = 'X'
 	KindIndex      = 'x'

@@ -117,9 +117,15 @@ const MarkOverdue = 1 << 24
 // repaired run. It exists from the level feature.Defaults07 on.
 const MarkRepeatsUnread = 1 << 25
 
+// These flags in Run.Marks exist from the level feature.IndexedWaits on.
+const (
+	MarkNewEvent = 1 << (26 + iota) // the run has got an event, and its code has yet to open the waits that follow
+	MarkHolding                     // the run has held inputs; see held.go
+)
+
 // MarkKept holds the flags in Run.Marks that stay set when a worker commits the run's progress.
 const MarkKept = MarkMoved | MarkRetried | MarkForgets | MarkRules1 | MarkRules2 | MarkRepaired | MarkFailing | MarkQueued | MarkNewKinds | MarkHashed |
-	MarkUnfinished | MarkCancelCarried | MarkOldChain | MarkRules7 | MarkOverdue | MarkRepeatsUnread
+	MarkUnfinished | MarkCancelCarried | MarkOldChain | MarkRules7 | MarkOverdue | MarkRepeatsUnread | MarkNewEvent | MarkHolding
 
 // Run is the main row of a run. It has the fields that change when a worker commits the run's progress. The stored
 // layout is:

@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/run"
 )
 
 // Now returns the time of the current log entry. It is never negative, so it is valid as the time of an event.
@@ -69,9 +71,21 @@ func DeliverFrom(tx *core.Tx, actor string, r *Run, kind string, data []byte) {
 
 // Enter adds e to a run's pending inputs (its inbox), with the current time. It checks no limits.
 func Enter(tx *core.Tx, r *Run, e Entry) {
+	e.Time = Now(tx)
+	if r.Marked(MarkHolding) && KeepsOrder(e.Kind) {
+		hold(tx, r, 2*uint64(tx.Position())+1, e)
+		return
+	}
+	admit(tx, r, e)
+}
+
+// admit gives an input the next number of the inbox.
+func admit(tx *core.Tx, r *Run, e Entry) {
+	if string(e.Kind) == run.KindEvent && tx.Feature() >= feature.IndexedWaits {
+		r.Marks |= MarkNewEvent
+	}
 	r.Dirty = true
 	r.Last++
-	e.Time = Now(tx)
 	tx.Put(PairKey(KindEntry, r.Number, r.Last), e.Append(nil))
 }
 

@@ -70,8 +70,18 @@ const (
 
 // EntriesOf returns one batch of a run's pending inputs, such as signals, starting at the given input number.
 func EntriesOf(v *core.View, number, from uint64) ([]run.Entry, error) {
-	_, hi := PairsOf(KindEntry, number)
-	it := v.Scan(Table, PairKey(KindEntry, number, from), hi, false)
+	held, _ := HeldKeys(number)
+	return entriesIn(v, PairKey(KindEntry, number, from), held)
+}
+
+// HeldEntriesOf returns the first batch of a run's held inputs. Their numbers are above those of all other inputs.
+func HeldEntriesOf(v *core.View, number uint64) ([]run.Entry, error) {
+	lo, hi := HeldKeys(number)
+	return entriesIn(v, lo, hi)
+}
+
+func entriesIn(v *core.View, lo, hi []byte) ([]run.Entry, error) {
+	it := v.Scan(Table, lo, hi, false)
 	defer it.Close()
 	var list []run.Entry
 	for size := 0; len(list) < maxEntries && size < maxEntriesBytes && it.Next(); size += len(it.Value()) {
@@ -80,7 +90,7 @@ func EntriesOf(v *core.View, number, from uint64) ([]run.Entry, error) {
 			return nil, err
 		}
 		list = append(list, run.Entry{
-			Number: LastNumber(it.Key()), Kind: string(e.Kind), Time: time.Unix(0, e.Time).UTC(), Data: bytes.Clone(e.Data),
+			Number: LastNumber(it.Key()[:17]), Kind: string(e.Kind), Time: time.Unix(0, e.Time).UTC(), Data: bytes.Clone(e.Data),
 		})
 	}
 	return list, it.Err()

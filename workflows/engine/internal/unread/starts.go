@@ -126,15 +126,9 @@ func dropReadStarts(tx *core.Tx, r *rows.Run, u *Counts, from uint64) error {
 	if u.List == 0 {
 		return nil
 	}
-	inInbox := map[string]uint64{}
-	for number := from; number <= r.Last; number++ {
-		e, err := rows.ReadEntry(tx, rows.PairKey(rows.KindEntry, r.Number, number))
-		if err != nil {
-			return err
-		}
-		if string(e.Kind) == run.KindSignal {
-			inInbox[jsonread.Member(e.Data, "name").Text()]++
-		}
+	inInbox, err := pendingSignals(tx, r, from)
+	if err != nil {
+		return err
 	}
 	for i := range u.Names {
 		n := &u.Names[i]
@@ -143,6 +137,24 @@ func dropReadStarts(tx *core.Tx, r *rows.Run, u *Counts, from uint64) error {
 		}
 	}
 	return nil
+}
+
+// pendingSignals counts a run's signals by name, from an input's number on. It includes the held signals.
+func pendingSignals(tx *core.Tx, r *rows.Run, from uint64) (map[string]uint64, error) {
+	counts := map[string]uint64{}
+	_, hi := rows.PairsOf(rows.KindEntry, r.Number)
+	it := tx.Scan(rows.PairKey(rows.KindEntry, r.Number, from), hi, false)
+	defer it.Close()
+	for it.Next() {
+		e, err := rows.ParseEntry(it.Value())
+		if err != nil {
+			return nil, err
+		}
+		if string(e.Kind) == run.KindSignal {
+			counts[jsonread.Member(e.Data, "name").Text()]++
+		}
+	}
+	return counts, it.Err()
 }
 
 // trimStarts deletes the oldest KeptStart rows of a signal name, until at most the given number (last) remain.

@@ -24,7 +24,6 @@ import (
 //	'j' BE8 number BE8 seq                      the range of earlier events to search, see lookback.go
 //	'l' type, shape, digest as in 'w'           BE8 first, BE8 last position of the events that have not
 //	                                            reached all these waits yet, see late.go
-//	'M' BE8 number, 16 bytes                    a timer that waits for a search, see deadline.go
 //
 // Strings are encoded by attr.AppendOrdered, so that no string is a prefix of another.
 
@@ -156,11 +155,7 @@ func Drop(tx *core.Tx, r *rows.Run, seq uint64) error {
 	if err := noteRead(tx, r, seq, key, 0); err != nil {
 		return err
 	}
-	if err := removeAwait(tx, r.Number, seq, key); err != nil {
-		return err
-	}
-	_, err = releaseTimers(tx, r)
-	return err
+	return removeAwait(tx, r.Number, seq, key)
 }
 
 func removeAwait(tx *core.Tx, number, seq uint64, key []byte) error {

@@ -1,46 +1,66 @@
 package waits
 
 import (
-	"bytes"
-	"math"
-
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
-	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// A wait's timeout is an ordinary timer of its run, and must not overtake an event that was stored before it. So a due
-// timer is held while the leader still searches such events for any wait of that run (row 'M'):
+// A timeout is an ordinary timer of its run, and must not overtake an event that was stored before it. So a fired timer is
+// held, with the inputs after it (../rows/held.go), while the run can still get such an event:
 //
-//	'M' BE8 number, the timer as in its row 't'     BE8 seq, BE8 the journal's last position when the timer was due
+//   - The leader still searches the positions before the timer for a wait of the run.
+//   - The run has got an event, and its code has yet to open its next wait (rows.MarkNewEvent).
 //
-// The timer fires when all searches have passed that position. A search that finds a later event delivers it after the
-// timer. A run has held timers only while it has a search.
+// The two alternate until the run has read all earlier events. The first needs only the leader. The second needs a
+// worker, without which the timer would have no effect either. A step or a sleep between two waits holds no timer, because
+// the timer must be able to interrupt it.
 
-// HoldTimer is called when a timer of a run's code is due. It reports whether the timer must fire later.
-func HoldTimer(tx *core.Tx, number, seq uint64) (bool, error) {
-	if tx.Feature() < feature.IndexedWaits {
-		return false, nil
+// BeforeTimer is called just before a timer of a run's code fires. It begins to hold the run's inputs if that is needed.
+func BeforeTimer(tx *core.Tx, r *rows.Run) error {
+	if r == nil || tx.Feature() < feature.IndexedWaits {
+		return nil
+	}
+	if r.Marked(rows.MarkNewEvent) {
+		r.Marks |= rows.MarkHolding
 	}
 	if waiting, err := Reacts(tx); !waiting || err != nil {
-		return false, err
+		return err
 	}
-	if err := searchLateEvents(tx, number); err != nil {
-		return false, err
+	if err := searchLateEvents(tx, r.Number); err != nil {
+		return err
 	}
-	lo, hi := rows.PairsOf(rows.KindLook, number)
-	if searches, err := rows.KeysIn(tx, lo, hi, 1); len(searches) == 0 || err != nil {
-		return false, err
+	lo, hi := rows.PairsOf(rows.KindLook, r.Number)
+	searches, err := rows.KeysIn(tx, lo, hi, 1)
+	if len(searches) > 0 {
+		r.Marks |= rows.MarkHolding
 	}
-	timer, err := tx.Get(rows.PairKey(rows.KindTimer, number, seq))
-	if err != nil {
-		return false, err
+	return err
+}
+
+// CodeWaits is called when a worker has committed all that a run's code did with the inputs consumed so far.
+func CodeWaits(tx *core.Tx, r *rows.Run) error {
+	if r.Marked(rows.MarkNewEvent) {
+		if pending, err := hasOrderedInput(tx, r); pending || err != nil {
+			return err
+		}
+		r.Marks &^= rows.MarkNewEvent
 	}
-	tx.Put(append(rows.NumberKey(rows.KindHeldTimer, number), timer...), rows.Pair(seq, uint64(tx.Position())))
-	return true, nil
+	return releaseTimers(tx, r)
+}
+
+// hasOrderedInput reports whether the code has yet to get an input that has come before the run's held inputs.
+func hasOrderedInput(tx *core.Tx, r *rows.Run) (bool, error) {
+	for n := r.Read + 1; n <= r.Last; n++ {
+		e, err := rows.ReadEntry(tx, rows.PairKey(rows.KindEntry, r.Number, n))
+		if err != nil || rows.KeepsOrder(e.Kind) {
+			return true, err
+		}
+	}
+	return false, nil
 }
 
 // searchLateEvents gives each wait of a run in a late group a search of its own, so that the run need not wait for the
@@ -65,12 +85,16 @@ func searchLateEvents(tx *core.Tx, number uint64) error {
 	return nil
 }
 
-// holdsTimerOfNow reports whether a run has a held timer since which no event was appended.
+// holdsTimerOfNow reports whether a run's last held input is a timer since which no event was appended.
 func holdsTimerOfNow(tx *core.Tx, number uint64) (bool, error) {
-	lo, hi := rows.PairsOf(rows.KindHeldTimer, number)
+	lo, hi := rows.HeldKeys(number)
 	it := tx.Scan(lo, hi, true)
 	defer it.Close()
-	return it.Next() && rows.LastNumber(it.Value()) == uint64(tx.Position()), it.Err()
+	if !it.Next() {
+		return false, it.Err()
+	}
+	e, err := rows.ParseEntry(it.Value())
+	return string(e.Kind) == run.KindTimerFired && rows.HeldAt(it.Key()) == tx.Position(), err
 }
 
 func searchLateEventsOf(tx *core.Tx, number, seq uint64) error {
@@ -91,39 +115,18 @@ func searchLateEventsOf(tx *core.Tx, number, seq uint64) error {
 	return nil
 }
 
-// releaseTimers fires a run's held timers that no search holds back any more. Call it when a search has advanced or
-// ended. It returns the position of the first timer that stays held, or the highest position if there is none.
-func releaseTimers(tx *core.Tx, r *rows.Run) (event.Position, error) {
-	const none = event.Position(math.MaxUint64)
-	if tx.Feature() < feature.IndexedWaits {
-		return none, nil
+// releaseTimers releases a run's held inputs, up to the first timer that must stay held.
+func releaseTimers(tx *core.Tx, r *rows.Run) error {
+	if !r.Marked(rows.MarkHolding) {
+		return nil
 	}
-	lo, hi := rows.PairsOf(rows.KindHeldTimer, r.Number)
-	for searched := event.Position(0); ; {
-		keys, err := rows.KeysIn(tx, lo, hi, 1)
-		if len(keys) == 0 || err != nil {
-			return none, err
-		}
-		row, err := tx.Get(keys[0])
-		if err != nil {
-			return none, err
-		}
-		seq, dueAt, err := rows.ParsePair(row, "held timer")
-		if err == nil && searched == 0 {
-			searched, err = leastSearched(tx, r.Number)
-		}
-		if err != nil || searched < event.Position(dueAt) {
-			return event.Position(dueAt), err
-		}
-		tx.Delete(keys[0])
-		timer, err := tx.Get(rows.PairKey(rows.KindTimer, r.Number, seq))
-		if err == nil && bytes.Equal(timer, keys[0][len(lo):]) { // otherwise the run has canceled the timer
-			err = runtimers.StepFired(tx, r, r.Number, seq)
-		}
-		if err != nil {
-			return none, err
-		}
+	searched, err := leastSearched(tx, r.Number)
+	if err != nil {
+		return err
 	}
+	return rows.Release(tx, r, func(e *rows.Entry, at event.Position) bool {
+		return string(e.Kind) == run.KindTimerFired && (searched < at || r.Marked(rows.MarkNewEvent))
+	})
 }
 
 // leastSearched returns the position up to which all searches of a run have come.

@@ -26,6 +26,8 @@ import (
 
 // Finding is the result of the leader's search of the journal for an event that a run waits for. Data holds the
 // matching event, or Failed holds the wait's error. If both are empty, no event matches up to the position Through.
+//
+// A Finding with only a Number says that the run wants to end, and releases its held inputs; see note.Ending.
 type Finding struct {
 	Number, Seq  uint64 // the waiting run, and the wait's sequence number
 	Through      uint64
@@ -120,6 +122,13 @@ func (m *Matcher) TakeFinding(o Finding) ([]byte, error) {
 	if len(o.group) > 0 {
 		return nil, narrowLate(m.tx, o.group, event.Position(o.Through))
 	}
+	if o.Seq == 0 && m.tx.Feature() >= feature.IndexedWaits {
+		r, err := m.runs.Run(o.Number)
+		if r == nil || err != nil {
+			return nil, err
+		}
+		return nil, rows.ReleaseAll(m.tx, r)
+	}
 	waiter, a, err := readWait(m.tx, o.Number, o.Seq)
 	if waiter == nil || err != nil {
 		return nil, err
@@ -135,23 +144,13 @@ func (m *Matcher) TakeFinding(o Finding) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if a.Back {
-		if err := advanceSearch(m.tx, &o, waiter, a); err != nil {
-			return nil, err
-		}
-		// The run must first get the timers that were due before the event. The leader then finds the event again.
-		if heldAt, err := releaseTimers(m.tx, r); err != nil || heldAt < event.Position(o.position) {
-			return nil, err
-		}
+	if o.endsWait() {
+		return nil, receive(m.tx, r, o.Seq, waiter, o.Appended(), o.Data, o.Failed)
 	}
-	if !o.endsWait() {
-		return nil, nil
-	}
-	if err := receive(m.tx, r, o.Seq, waiter, o.Appended(), o.Data, o.Failed); err != nil {
+	if err := advanceSearch(m.tx, &o, waiter, a); err != nil {
 		return nil, err
 	}
-	_, err = releaseTimers(m.tx, r)
-	return nil, err
+	return nil, releaseTimers(m.tx, r)
 }
 
 // advanceSearch notes how far a wait's search has come. If it has found nothing in its whole range, the wait becomes an
@@ -166,11 +165,6 @@ func advanceSearch(tx *core.Tx, o *Finding, waiter []byte, a Awaited) error {
 	switch {
 	case err != nil:
 		return err
-	case o.endsWait():
-		if o.position > 0 && tx.Feature() >= feature.IndexedWaits {
-			tx.Put(key, rows.Pair(max(after, o.position-1), max(through, o.position)))
-		}
-		return nil
 	case o.Through < through:
 		tx.Put(key, rows.Pair(max(after, o.Through), through))
 		return nil

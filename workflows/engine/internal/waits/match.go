@@ -167,8 +167,13 @@ func receive(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, e *core.Append
 	if err := removeAwait(tx, r.Number, seq, waiter); err != nil {
 		return err
 	}
-	rows.Deliver(tx, r, run.KindEvent, ReceivedEntry(seq, e, data, failed))
-	return nil
+	received := ReceivedEntry(seq, e, data, failed)
+	if !r.Marked(rows.MarkHolding) {
+		rows.Deliver(tx, r, run.KindEvent, received)
+		return nil
+	}
+	rows.HoldEvent(tx, r, e.Position, received)
+	return releaseTimers(tx, r)
 }
 
 // ReceivedEntry returns the JSON of a run.EventReceived. If e has no revision, the JSON has neither a revision
