@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
+	"github.com/edri-io/edri/workflows"
 )
 
 // manage runs a manager of the subscription billing.
@@ -194,5 +196,60 @@ func TestAGatewayGivesNoOtherPersonsAnswerAfterARestore(t *testing.T) {
 	<-answered
 	if w.Code != http.StatusNotFound {
 		t.Errorf("got status %d, want 404: %s", w.Code, w.Body)
+	}
+}
+
+func TestStepsAndTunnelsReadACachedRevisionAgainAfterARestore(t *testing.T) {
+	slow.Test(t)
+	r, ctx := newRestorable(t), t.Context()
+	const talk = schema.Tunnel[string, string]("talk")
+	r.says(exitOK, "subscriptions create billing --from now --type talk")
+	c := r.client(io.Discard)
+	sure(c.Epoch(ctx))
+	r.restore(r.backup())
+	// book expects a revision that it has cached, and reads the stream only in a second attempt.
+	book := func(stream string, cached event.Revision, attempt int) managers.Effects {
+		if attempt > 1 {
+			sure(c.Stream(ctx, stream, client.ReadOptions{}))
+		}
+		booked := event.Event{Type: fmt.Sprint("attempt-", attempt)}
+		return managers.Effects{Appends: []managers.Append{{Stream: stream, Expected: event.Expected(cached), Event: booked}}}
+	}
+	step := workflows.NewStep("book", func(ctx context.Context, cached event.Revision) (int, error) {
+		*workflows.Effects(ctx) = book("step", cached, workflows.Attempt(ctx))
+		return 0, nil
+	}, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Millisecond}})
+	order := workflows.Define("order", 1, func(ctx workflows.Context, cached event.Revision) (int, error) { return step.Do(ctx, cached) })
+	quiet := slog.New(slog.DiscardHandler)
+	runner := sure(workflows.NewRunner(workflows.Config{Logger: quiet}, order))
+	m := sure(managers.New("billing", managers.Config{Existing: true, Logger: quiet}))
+	var cached atomic.Uint64
+	managers.HandleTunnel(m, talk, func(ctx context.Context, t *managers.Tunnel[string, string]) error {
+		return t.Commit(book("tunnel", event.Revision(cached.Load()), managers.DeliveryFrom(ctx).Attempt))
+	})
+	var working sync.WaitGroup
+	t.Cleanup(working.Wait)
+	working.Go(func() { _ = runner.Run(ctx, c) })
+	working.Go(func() { _ = m.Run(ctx, c) })
+	r.says(exitOK, "events append --type new --stream step")
+	r.says(exitOK, "events append --type new --stream tunnel")
+
+	other := r.client(io.Discard)
+	for i, want := range []string{"attempt-2", "attempt-1"} { // the second revision follows from the first append
+		cached.Store(uint64(i + 1))
+		sure(sure(order.Start(ctx, other, event.Revision(i+1), workflows.StartOptions{})).Result(ctx))
+		caller := sure(client.OpenTunnel(ctx, other, talk, "", client.TunnelOptions{Kept: true}))
+		if err := errors.Join(caller.Wait(), caller.Close()); err != nil {
+			t.Fatal(err)
+		}
+		for _, stream := range []string{"step", "tunnel"} {
+			var last string
+			for e, err := range other.Read(ctx, client.Query{Stream: stream}) {
+				last = sure(e, err).Type
+			}
+			if last != want {
+				t.Errorf("the %s's append %d comes from %s, want %s", stream, i+1, last, want)
+			}
+		}
 	}
 }

@@ -109,10 +109,9 @@ func (m *member) work(w *worker) {
 		isInNode := s.InNode.Ops() != nil
 		if isInNode {
 			effects = s.InNode.Ops()
-		} else if err == nil {
+		} else if err == nil && m.gate == nil {
 			// Refuse effects that expect a revision from before a restore, but only for Go handlers. A handler in
-			// another language reads through its own client, so this client does not know which revisions that handler
-			// has seen.
+			// another language reads through its own clients, so its SDK does this check.
 			err = m.cluster.Epochs.CheckEffects(effects)
 		}
 		m.settle(w, d, s, m.traceEffects(d, effects, isInNode || len(s.Effects.Runs) > 0), err)

@@ -94,6 +94,20 @@ func (e *Tracker) SawEffects(epoch event.Epoch, encoded []byte) {
 	}
 }
 
+// AdmitEffects is CheckEffects for a step. The result of its commit is not known here, so it records the
+// revisions that its appends will make at once.
+func (e *Tracker) AdmitEffects(ops [][]byte) error {
+	if !e.Moved() {
+		return nil
+	}
+	epoch, encoded := e.Of(new(event.Epoch)), slices.Concat(ops...)
+	if err := e.CheckRevisions(epoch, encoded); err != nil {
+		return err
+	}
+	e.SawEffects(epoch, encoded)
+	return nil
+}
+
 // SawEmptyRead lets a program append to a stream again after a restore, even if its read of the stream found no events.
 // That happens if the program reads only the events after its own snapshot.
 //

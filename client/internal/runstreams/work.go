@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/format/effect"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/run/runwire"
@@ -169,6 +170,16 @@ func (s *workSession) Send(r run.Reply) {
 	s.alive = s.alive || r.Alive
 	s.mu.Unlock()
 	wakeup.Send(s.wake)
+}
+
+// CheckRevisions implements run.RevisionGuard.
+func (s *workSession) CheckRevisions(effects *effect.Effects) *event.Error {
+	if !s.cluster.Epochs.Moved() {
+		return nil
+	}
+	ops, _ := runwire.EncodeEffects(effects) // Send refuses effects that cannot be encoded
+	refusal, _ := errors.AsType[*event.Error](s.cluster.Epochs.AdmitEffects(ops))
+	return refusal
 }
 
 // refuse handles a worker's reply that cannot be encoded. If the reply commits a run's progress (r.Advance), the

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/effect"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
@@ -121,6 +122,13 @@ type Session interface {
 	// Close ends the session. If graceful is true, other workers get the runs at once, and no
 	// attempt counts as lost. Otherwise the worker has two seconds to reconnect and keep its runs.
 	Close(graceful bool)
+}
+
+// RevisionGuard is a Session whose client knows which revisions the program has read.
+type RevisionGuard interface {
+	// CheckRevisions returns epoch_changed if a step's effects expect a revision that may date from before a restore.
+	// It also works after the session's end.
+	CheckRevisions(*effect.Effects) *event.Error
 }
 
 // Run names a run and describes its progress.

@@ -2,6 +2,7 @@
 import { deepEqual, match, rejects } from "node:assert/strict";
 import type { Client, Op } from "edri";
 import { control, range, take, test } from "./harness.js";
+import "./restore-workers.js";
 
 test("a cursor continues a read", async (t) => {
   const stream = t.name;

@@ -76,6 +76,11 @@ func (a *attempt) complete() error {
 			return run.Invalid("key of change %d: is missing", i)
 		}
 	}
+	if a.foreign == nil && machine.HasEffects(e) { // an SDK in another language checks its own revisions
+		if refusal := a.worker.Session.CheckRevisions(e); refusal != nil {
+			return machine.RefusedEffects(refusal)
+		}
+	}
 	return nil
 }
 

@@ -23,6 +23,7 @@ type Worker struct {
 	Log     warnings.Reporter
 	Gate    *foreign.Gate // can hold back new steps of an SDK in another language; nil for a worker in Go
 	Session interface {
+		run.RevisionGuard
 		// TellLoad is called when the use of the slots has changed.
 		TellLoad()
 		// Silence returns how long the worker has not heard the leader.

@@ -134,12 +134,17 @@ func hasNoRunToStop(runs []managers.RunChange, err *event.Error) bool {
 	})
 }
 
+// RefusedEffects returns the error of a step whose effects cannot be committed.
+func RefusedEffects(err *event.Error) *run.Error {
+	message := fmt.Sprintf("the effects of the step cannot be committed: %v", err)
+	return NewError(run.ErrorRefused, message, refusalDetails{err.Code, err.Message})
+}
+
 // refuse turns the result into a failure, because its effects cannot be committed.
 func (r *Result) refuse(err *event.Error) {
-	details := refusalDetails{err.Code, err.Message}
 	r.lasting = isPermanentRefusal(err) || effecterr.IsFinal(err) || hasNoRunToStop(r.Effects.Runs, err)
 	r.conflicted = isDecidersConflict(r.Effects.Appends, err)
 	r.Out, r.Effects = nil, managers.Effects{}
-	r.Err = NewError(run.ErrorRefused, fmt.Sprintf("the effects of the step cannot be committed: %v", err), details)
+	r.Err = RefusedEffects(err)
 	r.Err.Final = r.lasting || err.Code == event.CodeTooLarge // each retry would repeat the work in vain
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows/internal/attempt"
 	"github.com/edri-io/edri/workflows/internal/clustertime"
 	"github.com/edri-io/edri/workflows/internal/goroutines"
@@ -66,7 +67,8 @@ type session struct {
 	leaderless outage.Outage
 
 	mu      sync.Mutex
-	conn    run.Session // nil while disconnected
+	conn    run.Session       // nil while disconnected
+	guard   run.RevisionGuard // the last connection, if it is one
 	runs    map[uint64]*heldRun
 	idle    *list.List // idle runs (*heldRun), the most recently used first
 	load    load
@@ -228,10 +230,24 @@ func (s *session) serve(ctx context.Context, conn run.Session) {
 	}
 }
 
+// CheckRevisions implements run.RevisionGuard.
+func (s *session) CheckRevisions(effects *managers.Effects) *event.Error {
+	s.mu.Lock()
+	guard := s.guard
+	s.mu.Unlock()
+	if guard == nil {
+		return nil
+	}
+	return guard.CheckRevisions(effects)
+}
+
 // begin makes conn the current connection to the leader, and resends the messages that the leader may not have received.
 func (s *session) begin(conn run.Session) {
 	s.mu.Lock()
 	s.conn = conn
+	if guard, ok := conn.(run.RevisionGuard); ok {
+		s.guard = guard
+	}
 	s.tellLoadLocked()
 	runs := slices.Collect(maps.Values(s.runs))
 	s.mu.Unlock()

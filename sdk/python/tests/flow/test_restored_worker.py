@@ -13,4 +13,4 @@ class RestoredWorker(unittest.TestCase):
             for hello in {"epoch": "a"}, {"epoch": "a"}, {}, {"epoch": "b"}, {"epoch": "b"}:
                 link._take_hello({**hello, "features": ["defaults"]})
         self.assertEqual(len(logs.output), 1)
-        self.assertIn("restart the worker", logs.output[0])
+        self.assertIn("was restored", logs.output[0])

@@ -6,6 +6,7 @@ import { check, type Defined, parse, type RequestType } from "../operations/even
 import { hasEffects } from "../operations/returned-effects.js";
 import { milliseconds } from "../values/duration.js";
 import { givesUp, handle, isDeliberate, reasonOf } from "../deliveries/effects.js";
+import { seenInProcess, streamName } from "../connection/epochs.js";
 import { Problem, Reject, Retry } from "../errors.js";
 import type { Subscriber } from "./definitions.js";
 import { toJSON } from "../values/exact-json.js";
@@ -71,7 +72,9 @@ export class Deliveries {
       },
     };
     if (progress) onProgress.set(delivery.signal, () => send(toJSON({ progress: { id } })));
-    if (tunnel) running.tunnel = new HandlerTunnel(id, delivery, tunnel, send, this.judge);
+    if (tunnel) running.tunnel = new HandlerTunnel(id, delivery, tunnel, send, this.judge, this.link.epoch);
+    const revisions = seenInProcess.get(this.link.epoch);
+    revisions?.saw(streamName(delivery.event.stream), delivery.event.revision);
     try {
       const inner = handlerOf(this.#subscribers.get(subscription), this.judge, running.tunnel);
       const handler = wrapHandler(this.around, subscription, inner);
@@ -79,9 +82,12 @@ export class Deliveries {
         const writes = new Writes(this.judge);
         writes.add(((await handler(delivery)) ?? []) as Write[]);
         await running.tunnel.sent();
-        send(checkLine(toJSON({ ack: { id, ...(await writes.fields()) } })));
+        const fields = await writes.fields();
+        revisions?.checkEffects(fields);
+        send(checkLine(toJSON({ ack: { id, ...fields } })));
       } else {
         const ops = await handle(subscription, handler, delivery, { generation }, this.judge);
+        revisions?.checkOps(ops);
         // The number of an unrecorded request is too large for a JavaScript number.
         for (const { respond } of ops) if (respond) respond.request = raw.edriposition;
         send(checkLine(toJSON({ ack: { id, ops: ops.length ? ops : undefined } })));

@@ -57,6 +57,8 @@ interface Ending extends Closed {
 
 export class Link {
   readonly inputs = new InputStore();
+  /** The cluster's epoch in the last host's hello. */
+  epoch = "";
   readonly #shared = new Int32Array(new SharedArrayBuffer(12));
   readonly #stopping = new AbortController();
   readonly #chooser: Chooser;

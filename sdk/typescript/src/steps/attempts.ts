@@ -3,7 +3,8 @@
 import { Buffer } from "node:buffer";
 import type { Client } from "../client.js";
 import { register, settingsOf } from "../connection/client-settings.js";
-import { describe, Failure, Reject, Retry } from "../errors.js";
+import { seenInProcess } from "../connection/epochs.js";
+import { describe, type EdriError, Failure, Reject, Retry } from "../errors.js";
 import { canceled, encodeFailure, encodeValue } from "../operations/failures.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import type { Judge } from "../warnings/judge.js";
@@ -170,6 +171,7 @@ export class Attempts {
     // A refusal would come after the step's side effect, so a run with older rules keeps its tolerance.
     const judge = { ...this.judge, toleratesLoss: hasOlderRules(message) };
     const writes = new Writes(judge);
+    const { epoch } = this.link;
     kept.effectId = effectId;
     let hasReturned = false;
     let output: OutputWriter | undefined;
@@ -213,6 +215,7 @@ export class Attempts {
         refuseResult(`step ${name} returns effects, which would not be committed: pass them to attempt.commit, or wrap them in an object if they are data`);
       }
       if (message.rules) checkValue(value, `result of step ${name}`, { ...judge, refuse: refuseResult });
+      checkRevisions(epoch, effects);
       kept.result = succeeded(value, effects);
     } catch (thrown) {
       takesOutput = false;
@@ -311,6 +314,16 @@ function isAbort(error: unknown, reason: unknown, depth = maxCauses): boolean {
   if (error instanceof Failure) return error === reason || error.name === "AbortError";
   const names = [error.name, (error as { code?: unknown }).code, error.constructor.name];
   return names.some((name) => abortNames.has(name)) || isAbort(error.cause, reason, depth - 1);
+}
+
+/** Fails the attempt as the cluster's refusal would, if its effects expect a revision that may be from before a restore. */
+function checkRevisions(epoch: string, effects: Message): void {
+  try {
+    seenInProcess.get(epoch)?.checkEffects(effects);
+  } catch (error) {
+    const { code, detail, message } = error as EdriError;
+    throw new Failure("edri.refused", `the effects of the step cannot be committed: ${message}`, { details: { code, message: detail } });
+  }
 }
 
 function refuseResult(message: string): never {

@@ -2,6 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { check, type Defined, type Messages, parse } from "../operations/event-types.js";
+import { seenInProcess } from "../connection/epochs.js";
 import { EdriError, Problem, Reject } from "../errors.js";
 import type { ServedConversation, TunnelCommitOptions } from "./conversation.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
@@ -61,6 +62,7 @@ export class HandlerTunnel implements ServedConversation {
     { kept = false, next = 1, sent = 0 }: Message,
     private readonly write: (line: string) => void,
     private readonly judge: Judge,
+    private readonly epoch: string,
   ) {
     ({ event: this.event, attempt: this.attempt, effectId: this.effectId, signal: this.signal } = delivery);
     this.kept = kept;
@@ -143,7 +145,9 @@ export class HandlerTunnel implements ServedConversation {
     this.#committed = { read: Math.max(read, this.#committed.read), next: this.#next };
     return this.#enqueue(async () => {
       for (const reply of replies) await check(this.#messages.output, reply, "the reply");
-      return checkLine(toJSON({ commit: { id: this.id, read, replies: frames, ...(await writes.fields()) } }));
+      const fields = await writes.fields();
+      seenInProcess.get(this.epoch)?.checkEffects(fields);
+      return checkLine(toJSON({ commit: { id: this.id, read, replies: frames, ...fields } }));
     });
   }
 

@@ -7,6 +7,7 @@ import { Client } from "../client.js";
 import { Copies } from "../workflows/copies.js";
 import { Deliveries, handlerOf } from "../handlers/members.js";
 import { milliseconds } from "../values/duration.js";
+import { noteMove } from "../connection/epochs.js";
 import { EdriError } from "../errors.js";
 import { judgeOfClient, settingsOf } from "../connection/client-settings.js";
 import type { Judge } from "../warnings/judge.js";
@@ -35,7 +36,8 @@ export async function work(options: WorkOptions): Promise<void> {
   const { workflows = [], handlers = [] } = options;
   if (workflows.length + handlers.length === 0) throw new TypeError("work needs a workflow or a handler");
   const client = options.client ?? new Client(only(rules.client, options));
-  const { judge } = settingsOf(client);
+  const { judge, transport } = settingsOf(client);
+  if (!options.client) transport.epochs.isOfWorker = true;
   judge.silence = ofOptions.silence;
   if (workflows.length > 0) await checkRuntime();
   const signals = options.signal ? undefined : onSignals();
@@ -83,15 +85,14 @@ async function serve(client: Client, options: WorkOptions, subscriptions: Subscr
       return { name, version, ...same, retentionMs, gracePeriodMs, queue, inherit, exactReplay: true, reportsUnfinished: true };
     }),
   };
-  let lastEpoch = "";
-  const onHello = (epoch: string = lastEpoch) => {
-    if (lastEpoch && epoch !== lastEpoch) {
-      const advice = "old revisions may now mean other data, so restart the worker if its steps or handlers cache revisions";
-      judge.warn("edri: the worker's cluster was restored or replaced", new EdriError("epoch_changed", advice));
+  const onHello = (epoch: string = link.epoch) => {
+    if (link.epoch && epoch !== link.epoch) {
+      noteMove(epoch);
+      judge.warn("edri: the worker's cluster was restored or replaced", new EdriError("epoch_changed", "its code must read streams and keys again"));
       // The backup may have the limits of an earlier deploy.
       setLimits(queues.byName);
     }
-    lastEpoch = epoch;
+    link.epoch = epoch;
     options.onReady?.();
   };
   const receive = (kind: string, message: Message, line: string) => {

@@ -20,6 +20,7 @@ from multiprocessing.connection import Connection
 from queue import SimpleQueue
 
 from ..._values import Message
+from ..connection.epochs import seen_in_process
 from ..operations.delayed import test_clusters
 from .effects import Delivery, Failed, encode_failure, is_deliberate
 from .runners import Code, OnThreads
@@ -85,6 +86,7 @@ class _Child:
             with theirs:
                 process.start()
             self._process, self._ready = process, False
+            self._restores = len(seen_in_process)
 
     def await_ready(self, lost: threading.Event) -> None:
         """A slow start is never killed: its successor would be as slow."""
@@ -99,6 +101,9 @@ class _Child:
             self._ready = True
 
     def handle(self, delivery: Delivery) -> list[Message]:
+        if self._restores != len(seen_in_process):  # the process may have cached revisions from before a restore
+            self._process.kill()
+            self._process.join()
         self._replace_if_dead()
         self.await_ready(delivery.lost)
         with suppress(OSError):  # _receive reports why

@@ -119,7 +119,7 @@ class Runner:
     interruptible = True
     """Whether canceling run stops the handler."""
     shares_client = True
-    """Whether the handler can read with the member's client."""
+    """Whether the handler runs in this process, so that its reads are known here."""
 
     def __init__(self, code: Code) -> None:
         self.code = code

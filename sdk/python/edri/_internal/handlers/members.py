@@ -23,6 +23,7 @@ from ..._servers import Server
 from ..._transport import Transport, Tries, encode, logger
 from ..._values import Message
 from ..client.subscribe import OrderingKeyBlocked
+from ..connection.epochs import seen_in_process, stream_name
 from ..connection.io import Blocking, finish
 from ..connection.io_asyncio import OnLoop
 from ..deliveries.effect_ids import Keys
@@ -31,7 +32,6 @@ from ..deliveries.middleware import Middleware, await_within
 from ..deliveries.processes import InProcesses
 from ..deliveries.runners import Code, Runner, runner_for
 from ..host.app_parts import MAX_LINE_BYTES, Outbox, Part, Wire, encode_line
-from ..host.effects import worker_effects
 from ..operations.event_types import type_of
 from ..tunnels.handler_end import HandlerTunnel
 from ..warnings.scope import PROCESS, Scope, Within
@@ -158,6 +158,7 @@ class Members(Part):
 
     async def _fetch(self) -> None:
         transport = Transport(self._servers, _CALL_SECONDS, OnLoop())
+        transport.epochs.is_of_worker = True
 
         async def consume(handler: Declared) -> None:
             runner, version = self._runners[handler.subscription], handler.settings.get("version", 0)
@@ -206,7 +207,7 @@ class Members(Part):
         delivery = Delivery(event, message["attempt"], message["effectId"], _keys=keys, subscription=name)
         if message.get("progress"):
             delivery._on_progress.append(lambda: outbox.send("progress", {"id": message["id"]}))
-        tunnel = HandlerTunnel(outbox, message, delivery) if "tunnel" in message else None
+        tunnel = HandlerTunnel(outbox, message, delivery, self._wire.epoch) if "tunnel" in message else None
         with Within(self._scope):
             task = asyncio.create_task(self._answer(message, outbox, handler, delivery, tunnel))
         self._jobs[message["id"]] = _Job(task, delivery, tunnel)
@@ -226,19 +227,23 @@ class Members(Part):
     async def _answer(
         self, message: Message, outbox: Outbox, handler: Declared, delivery: Delivery, tunnel: HandlerTunnel | None
     ) -> None:
-        id = message["id"]
+        id, runner = message["id"], self._runners[handler.subscription]
+        if revisions := seen_in_process.get(self._wire.epoch):
+            revisions.saw(stream_name(delivery.event.stream), delivery.event.revision)
         try:
             if tunnel:
-                code = self._runners[handler.subscription].code
-                line = await _serve(id, await_within(code.middleware, code.work(delivery), lambda: handler.call(delivery, tunnel)))
+                handling = await_within(runner.code.middleware, runner.code.work(delivery), lambda: handler.call(delivery, tunnel))
+                line = await _serve(id, tunnel, handling)
                 tunnel._check_attempt()
             elif handler.tunnels:
                 raise Reject("the handler serves tunnels, but the event opens none")
-            elif message.get("mayDecline") and self._runners[handler.subscription].is_full():
+            elif message.get("mayDecline") and runner.is_full():
                 line = await self._decline(id, handler)
             else:
                 self._declining.discard(handler.subscription)
-                ops = await self._runners[handler.subscription].run(delivery)
+                ops = await runner.run(delivery)
+                if revisions and runner.shares_client:
+                    revisions.check_ops(ops)
                 line = encode({"ack": {"id": id, "ops": ops} if ops else {"id": id}}) + b"\n"
             if len(line) > MAX_LINE_BYTES:
                 raise Reject(f"too_large: the effects have {len(line)} bytes, and the limit is {MAX_LINE_BYTES}")
@@ -313,14 +318,14 @@ def _greeting(handler: Declared, epoch: str) -> Message:
     }
 
 
-async def _serve(id: int, handling: Awaitable[Op | Iterable[Op] | None]) -> bytes:
+async def _serve(id: int, tunnel: HandlerTunnel, handling: Awaitable[Op | Iterable[Op] | None]) -> bytes:
     try:
         effects = await handling or ()
     except Problem as problem:
         return encode_line("end", {"id": id, "problem": vars(problem)})
     if isinstance(effects, (str, bytes)):
         raise TypeError("a tunnel's handler may return only effects: to answer, call await tunnel.send(message)")
-    return encode_line("ack", {"id": id, **worker_effects(effects if isinstance(effects, Iterable) else [effects])})
+    return encode_line("ack", {"id": id, **tunnel._encode_effects(effects if isinstance(effects, Iterable) else [effects])})
 
 
 def _failure_line(id: int, error: BaseException) -> bytes:

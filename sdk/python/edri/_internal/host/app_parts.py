@@ -103,6 +103,8 @@ class Wire:
         self.outbox.close()
         self.inputs = Inputs()
         """The large inputs of steps, for the current connection."""
+        self.epoch = ""
+        """The cluster's epoch in the last host's hello."""
         self.heard = 0
         """Grows when data comes from a host that has answered hello."""
         self.finished = False

@@ -17,6 +17,7 @@ from ..._transport import logger
 from ..._values import Message
 from ..._version import __version__
 from ..connection.distance import REVIEW_SECONDS, Chooser
+from ..connection.epochs import note_move
 from ..connection.io import Blocking
 from ..connection.node_monitor import watching
 from ..warnings.scope import Scope, Within
@@ -259,13 +260,11 @@ class Link:
             raise ConnectionError("the worker's host is older than edri 0.7.0: upgrade the nodes and hosts")
         epoch = hello.get("epoch", self._epoch)
         if self._epoch and epoch != self._epoch:
-            logger.warning(
-                "the worker's cluster was restored or replaced: old revisions may now mean other data, "
-                "so restart the worker if its steps or handlers cache revisions"
-            )
+            logger.warning("the worker's cluster was restored or replaced: its code must read streams and keys again")
+            note_move(epoch)
             for part in self._parts:
                 part.restored()
-        self._epoch = epoch
+        self._epoch = self._wire.epoch = epoch
         self._wire.inputs = Inputs()
         self._welcomes += 1
         self.connected.set()

@@ -16,13 +16,14 @@ from functools import partial
 from typing import Any
 
 from ..._client import Client
-from ..._errors import Failure, Problem
+from ..._errors import Error, Failure, Problem
 from ..._ops import Append, AppendLater, CancelLater, CheckStream, Delete, Put, Signal, Start
 from ..._transport import logger
 from ..._values import Message
 from ..checks.options import checked
 from ..client.blobs import run_of_step, step_canceled
 from ..connection import traces
+from ..connection.epochs import seen_in_process
 from ..deliveries.effects import Reject, Retry, has_effects, retry_delay
 from ..deliveries.middleware import Middleware, Work, await_within, call_within
 from ..host.app_parts import MAX_LINE_BYTES, Outbox, Part, Wire
@@ -30,7 +31,7 @@ from ..host.effects import worker_effects
 from ..operations.failures import describe, encode_failure, is_temporary
 from ..runtime.user_lines import stack_of_error
 from ..values.corrections_stored import with_rules
-from ..values.encode import encode_as, to_json
+from ..values.encode import encode_as, from_json, to_json
 from ..values.encode_fast import write_scalar
 from ..values.pydantic_unset import keeping_unset
 from ..values.refusals import Unsendable, refusal_in, refusing
@@ -78,6 +79,7 @@ class Attempt:
         self._name = step.get("name", "")
         self.memo: Any = step.get("memo")
         """The memo of the run, or None."""
+        self._epoch = ""
         self._origin: Message | None = step.get("origin")
         self._sender: OutputSender | None = None
         self._client: StepClient | None = None
@@ -219,6 +221,12 @@ class Attempt:
             effects = self._encode_effects() if self._effects else b""
         except Exception as error:  # noqa: BLE001
             return self._refuse(describe(error) if isinstance(error, Unsendable) else f"{what}: {describe(error)}")
+        if self._effects and (revisions := seen_in_process.get(self._epoch)):
+            try:
+                revisions.check_effects({kind: map(from_json, items) for kind, items in self._effects.items()})
+            except Error as refusal:
+                details = {"code": refusal.code, "message": refusal.message}
+                return self._fail(Failure("edri.refused", f"the effects of the step cannot be committed: {refusal}", details))
         if self._output:
             return self._output.flush(partial(self._return_after_output, result))
         self._return(result + effects)
@@ -383,6 +391,7 @@ class Attempts(Part):
         begun._raises = step._origin.raises if step else ()
         begun._scope = self._wire.scope.of_run(is_older_run=not message.get("defaults"))
         begun._non_retryable = step._options.get("retry", {}).get("nonRetryable", ()) if step else ()
+        begun._epoch = self._wire.epoch
         begun._sender = self._sender
         begun._client = self._client
         begun._code = step._code if step else None

@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 import base64
 from collections import deque
+from collections.abc import Iterable
 from typing import Any
 
 from ..._errors import Error
-from ..._ops import Append, CheckStream, Delete, Put
+from ..._ops import Append, CheckStream, Delete, Op, Put
 from ..._values import Message
 from ..checks.options import checked
+from ..connection.epochs import seen_in_process
 from ..deliveries.effects import Delivery, Reject
 from ..host.app_parts import MAX_LINE_BYTES, Outbox, encode_line
 from ..host.effects import worker_effects
@@ -26,8 +28,9 @@ class HandlerTunnel(End):
     resumed is true if an earlier attempt has committed output.
     """
 
-    def __init__(self, outbox: Outbox, deliver: Message, delivery: Delivery) -> None:
+    def __init__(self, outbox: Outbox, deliver: Message, delivery: Delivery, epoch: str) -> None:
         super().__init__()
+        self._epoch = epoch
         place = deliver["tunnel"]
         self.delivery = delivery
         """Of the opening event."""
@@ -86,7 +89,7 @@ class HandlerTunnel(End):
             raise TypeError("a tunnel commits Append, CheckStream, Put and Delete; return other effects at its end")
         if not isinstance(replies, (list, tuple)):
             raise TypeError(f"replies is a {type(replies).__name__}: pass a list of messages")
-        commit = {"read": self._covered(through), **worker_effects(effects)}
+        commit = {"read": self._covered(through), **self._encode_effects(effects)}
         contents = [_content(reply) for reply in replies]
         await self._await_window()
         number = self._number
@@ -152,6 +155,16 @@ class HandlerTunnel(End):
     def _check_output(self) -> None:
         if self._output_ended:
             raise BrokenPipeError("the tunnel takes no more messages")
+
+    def _encode_effects(self, ops: Iterable[Op]) -> Message:
+        effects = worker_effects(ops)
+        if revisions := seen_in_process.get(self._epoch):
+            try:
+                revisions.check_effects(effects)
+            except Error as refusal:
+                self._refusal = refusal
+                raise
+        return effects
 
     def _check_attempt(self) -> None:
         """Raises the refusal of a commit or a reply, also if the handler has caught it."""
