@@ -142,6 +142,9 @@ func (p *planner) checkRetry(r, last *rows.Run) (err error) {
 	if p.staysCanceled, err = HasFailedCompensation(p.v, r); err != nil {
 		return err
 	}
+	if r.Status == rows.StatusTimedOut && !p.staysCanceled {
+		return event.Errorf(event.CodeCheckFailed, "run %s has not failed: it is %s; to repeat its work, reset it to an earlier point", r.Name(), r.Status)
+	}
 	if r.Status != rows.StatusFailed && !p.staysCanceled {
 		return event.Errorf(event.CodeCheckFailed, "run %s has not failed: it is %s", r.Name(), r.Status)
 	}
