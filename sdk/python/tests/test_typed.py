@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import typing
 import unittest
 import uuid
 from dataclasses import dataclass, field
@@ -114,6 +115,29 @@ class Typed(unittest.TestCase):
         color = enum.Enum("Color", {"RED": "red"}, type=str)
         back = from_plain(from_json(to_json({Id("a"): [color.RED]})), dict[Id, list[Optional[color]]])
         self.assertEqual([(type(key), value) for key, value in back.items()], [(Id, [color.RED])])
+
+    def test_a_subclass_fills_the_type_variables_of_its_bases(self):
+        @dataclass
+        class Dated(Box[date], Generic[T]):
+            label: T
+
+        @dataclass
+        class Priced(Dated[Decimal]):
+            pass
+
+        @dataclass
+        class Last(Priced):
+            pass
+
+        plain = {"items": ["2026-01-02"], "label": "1.10"}
+        for cls in Dated[Decimal], Priced, Last:
+            back = from_plain(plain, cls)
+            self.assertEqual((back.items, back.label), ([DAY], Decimal("1.10")))
+
+    @unittest.skipUnless(hasattr(typing, "TypeAliasType"), "needs Python 3.12")
+    def test_a_generic_alias_keeps_its_arguments(self):
+        many = typing.TypeAliasType("many", list[T], type_params=(T,))
+        self.assertEqual(from_plain(["1.10"], many[Decimal]), [Decimal("1.10")])
 
     def test_an_error_names_the_field(self):
         plain = from_json(to_json(EVERYTHING))

@@ -43,7 +43,7 @@ def split(hint: Any) -> Form:
         elif hasattr(hint, "__supertype__"):  # NewType
             hint = hint.__supertype__
         elif type(origin or hint).__name__ == "TypeAliasType":
-            hint = hint.__value__
+            hint = _fill(hint.__value__, dict(zip((origin or hint).__type_params__, get_args(hint))))
         elif hint is object or hint is inspect.Parameter.empty or isinstance(hint, TypeVar):
             return Any, ()
         else:
@@ -97,7 +97,14 @@ def _annotations(cls: Any) -> dict[str, Any]:
 
 def _filled_annotations(cls: Any, args: tuple[Any, ...]) -> dict[str, Any]:
     given = dict(zip(getattr(cls, "__parameters__", ()), args))
-    return {name: _fill(hint, given) for name, hint in _annotations(cls).items()}
+    written = _annotations(cls)
+    found = {name: _fill(hint, given) for name, hint in written.items()}
+    for base in reversed(vars(cls).get("__orig_bases__", cls.__bases__)):  # a base has its own type variables
+        owner = get_origin(base) or base
+        if has_fields(owner) and hasattr(owner, "__orig_bases__"):
+            inherited = _filled_annotations(owner, tuple(_fill(arg, given) for arg in get_args(base)))
+            found.update({name: hint for name, hint in inherited.items() if written[name] == _annotations(owner)[name]})
+    return found
 
 
 def late_fields(cls: Any, args: tuple[Any, ...]) -> list[Field]:
