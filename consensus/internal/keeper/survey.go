@@ -181,8 +181,10 @@ func (s *survey) findGaps(e *epochSurvey) {
 // listing alone is not enough, because the loss of the oldest objects leaves no gap.
 func (s *survey) findLostBases(n *note) {
 	lost := maps.Clone(n.Bases)
-	for _, base := range s.own().bases {
-		delete(lost, base.ID.String())
+	for _, e := range s.epochs { // a restored cluster has the note of an earlier epoch
+		for _, base := range e.bases {
+			delete(lost, base.ID.String())
+		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(lost)) {
 		s.fault("the base of %s is missing", formatStamp(lost[id].Stamp))

@@ -34,3 +34,12 @@ func TestTheNoteKnowsOnlyTheOldestOfManyBases(t *testing.T) {
 		t.Errorf("the note has %d bases, and %+v for the oldest", len(n.Bases), oldest)
 	}
 }
+
+func TestARestoredClusterFindsTheBasesOfItsEarlierEpoch(t *testing.T) {
+	c := newWorld(t).newCluster(7 * day)
+	c.elect()
+	c.settle()
+	if r, err := c.restore().archive().Report(t.Context(), archive.Point{}, false); err != nil || len(r.Faults) > 0 {
+		t.Errorf("the report has the faults %q and the error %v", r.Faults, err)
+	}
+}
