@@ -2,6 +2,7 @@ package virtual
 
 import (
 	"context"
+	"errors"
 	"math"
 	"time"
 
@@ -40,7 +41,8 @@ func (c *Clock) Pass(ctx context.Context, d time.Duration) error {
 // The error is check_failed if the run cannot end: it is paused, or waits for something that time
 // does not bring. Other errors are as for Pass.
 func (c *Clock) Finish(ctx context.Context, id string) error {
-	return c.reach(ctx, func(v *core.View, s state) (bool, int64, error) {
+	var failing []engine.FailingStep
+	err := c.reach(ctx, func(v *core.View, s state) (bool, int64, error) {
 		r, err := engine.RunOf(v, id, 0)
 		if event.CodeOf(err) == event.CodeNotFound && c.leading.Load().machines.Workflows.Remembers(id) {
 			return true, 0, nil
@@ -54,8 +56,14 @@ func (c *Clock) Finish(ctx context.Context, id string) error {
 		if s.out == "" && s.next == never {
 			return true, 0, waitsInVain(r)
 		}
-		return false, s.next, nil
+		failing, err = engine.FailingSteps(v, r.Number, 1)
+		return false, s.next, err
 	})
+	if late, ok := errors.AsType[*event.Error](err); ok && late.Code == event.CodeDeadlineExceeded && len(failing) > 0 {
+		step := failing[0]
+		return event.Errorf(late.Code, "%s; attempt %d of step %s has failed: %s", late.Message, step.Attempts, step.Name, step.Error)
+	}
+	return err
 }
 
 // reach looks at the node after each change, until the goal is reached.

@@ -235,6 +235,20 @@ func TestVirtualTimeSaysWhyARunCannotEnd(t *testing.T) {
 	}
 }
 
+func TestVirtualTimeNamesTheErrorOfAStepThatAlwaysFails(t *testing.T) {
+	t.Parallel()
+	pay := workflows.NewStep("pay", func(context.Context, any) (any, error) { return nil, errors.New("the bank is closed") })
+	flow := workflows.Define("flow", 1, func(ctx workflows.Context, _ any) (any, error) { return pay.Do(ctx, nil) })
+	n := newVirtualNode(t, flow)
+	_, err := flow.Start(n.ctx, n.Client, nil, workflows.StartOptions{ID: "fails"})
+	harness.Must(t, err)
+	for got := ""; !strings.Contains(got, "the bank is closed"); {
+		if _, got = n.ask(`{"run":"fails","timeoutMs":50}`); !strings.HasPrefix(got, "deadline_exceeded: ") || n.ctx.Err() != nil {
+			t.Fatalf("got %q", got)
+		}
+	}
+}
+
 // Time passes for every run, whoever started it, and a step holds time up only while its run lives.
 func TestVirtualTimePassesBesideAbandonedRunsAndSteps(t *testing.T) {
 	slow.Test(t)
