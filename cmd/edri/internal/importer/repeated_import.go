@@ -73,7 +73,8 @@ func (im *Import) findStoredRows(ctx context.Context, c *client.Client, earlier 
 			e.seen = true
 		} else if !readAll {
 			if sample == 0 || !table.IDMayVary(stored.ID) {
-				if passed++; passed > sample {
+				passed++
+				if passed > sample {
 					break
 				}
 				continue
