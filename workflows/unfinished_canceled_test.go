@@ -38,7 +38,7 @@ func TestACancelReportsTheCallsThatMayHaveTakenEffect(t *testing.T) {
 		"step in background":  {want: reported, code: func(ctx flow, _ int) (int, error) { pay.Start(ctx, 0); return sleep(ctx, 0) }},
 		"sleep":               {code: sleep, outage: crash},
 		"step that finishes":  {code: workflows.NewStep("pay", finishes).Do},
-		"after its own error": {code: workflows.NewStep("pay", fails, workflows.StepOptions{Retry: hourly}).Do},
+		"after its own error": {want: reported, code: workflows.NewStep("pay", fails, workflows.StepOptions{Retry: hourly}).Do},
 		"expected cancel":     {code: pay.Do, expected: []string{workflows.ErrorCanceled}},
 		"step without a slot": {want: reported, code: func(ctx flow, _ int) (int, error) {
 			first := workflows.NewStep("pay", func(ctx context.Context, _ int) (int, error) {

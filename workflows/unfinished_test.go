@@ -114,7 +114,7 @@ func TestAWorkerReportsUnfinishedWork(t *testing.T) {
 			_ = workflows.All(ctx, card.Start(ctx, 0), broken.Start(ctx, 0))
 			return declined
 		}},
-		"declined beside a failing step": {"", func(ctx flow) error {
+		"declined beside a failing step": {"call_interrupted:flaky:1", func(ctx flow) error {
 			flaky.Start(ctx, 0)
 			_ = wait(ctx)
 			return workflows.All(ctx, card.Start(ctx, 0))

@@ -85,6 +85,8 @@ type Op struct {
 	inherited bool
 	// inDoubt is true if an attempt was cut off, so that nobody knows whether it took effect.
 	inDoubt bool
+	// hasFailed is true if an attempt has ended with an error that the workflow's code has not got.
+	hasFailed bool
 	// suspicion tracks the workers that were lost while they ran this step.
 	suspicion suspicion
 	// retriedAt is the revision of the retry that discards the operation's failure, or 0.

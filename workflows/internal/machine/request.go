@@ -132,6 +132,7 @@ func (m *Machine) failRequest(o *Op, err *run.Error) {
 		return
 	}
 	o.leaveAsked(opBackoff)
+	o.hasFailed = true
 	failed := &run.FailedRequest{Name: o.name, Attempt: o.attempt, Error: errortext.Cut(err.Error(), maxRequestErrorBytes)}
 	m.recorder.emitOpen(o, run.KindTimerSet, run.MustMarshal(run.TimerRecord{Seq: o.seq, For: wait.String(), Failed: failed}), run.SetTimer{Seq: o.seq, After: wait})
 }

@@ -134,6 +134,7 @@ func (s *stepStates) applyStep(in input, r run.StepRecord) {
 	o.applySuspicion(in.kind, &r)
 	o.attempt = r.Attempt
 	o.inDoubt = o.inDoubt || hidesOutcome(r.Error)
+	o.hasFailed = o.hasFailed || (r.RetryIn != "" || r.Blocks) && failedUnderWay(r.Error)
 	o.replayed = in.at != 0
 	s.replay.matched = max(s.replay.matched, o.seq)
 	if r.Input != nil {

@@ -18,16 +18,20 @@ func neverBegan(err *run.Error) bool {
 	return err != nil && err.Type == run.ErrorCanceled && err.Message == NotUnderWay
 }
 
+// failedUnderWay reports whether an attempt with this error has begun and failed. err may be nil.
+func failedUnderWay(err *run.Error) bool {
+	return err != nil && !neverBegan(err) && (err.Type != run.ErrorTimeout || err.Message != TimeoutScheduleToStart)
+}
+
 // hidesOutcome reports whether an attempt with this error was cut off, and so may have taken effect. err may be nil.
 func hidesOutcome(err *run.Error) bool {
-	if err == nil || neverBegan(err) {
-		return false
-	}
-	if err.Type == run.ErrorTimeout {
-		return err.Message != TimeoutScheduleToStart
-	}
-	return err.Type == run.ErrorCanceled || err.Type == run.ErrorUnknown || err.Type == run.ErrorWorkerLost
+	return failedUnderWay(err) &&
+		(err.Type == run.ErrorTimeout || err.Type == run.ErrorCanceled || err.Type == run.ErrorUnknown || err.Type == run.ErrorWorkerLost)
 }
+
+// mayHaveTakenEffect reports whether an earlier attempt may have changed another system. An error of the step's own
+// counts too, because it may be an HTTP client's timeout.
+func (o *Op) mayHaveTakenEffect() bool { return o.inDoubt || o.hasFailed }
 
 // inheritSteps marks the steps that are due after a replay. A worker that shuts down records nothing about the attempts
 // that it interrupts, so each of these steps may have begun.
@@ -69,7 +73,7 @@ func (u *unfinishedWork) noteRefusedCall(o *Op) {
 // operation, the interruption counts unless the run succeeds.
 func (u *unfinishedWork) noteInterruption(o *Op) {
 	switch {
-	case !o.canceled || !o.inDoubt || !u.reportsInterruptions():
+	case !o.canceled || !o.mayHaveTakenEffect() || !u.reportsInterruptions():
 	case u.settling.cancelled:
 		u.add(unfinished.CallInterrupted, o.name, 1)
 	default:
@@ -82,8 +86,8 @@ func (u *unfinishedWork) noteInterruption(o *Op) {
 
 // mayTakeEffect reports whether an open operation is a step or request that may change, or have changed, other systems.
 func (d *Driver) mayTakeEffect(o *Op) bool {
-	if o.inDoubt || o.state != opAsked {
-		return o.inDoubt
+	if o.mayHaveTakenEffect() || o.state != opAsked {
+		return o.mayHaveTakenEffect()
 	}
 	return o.kind == opRequest || o.kind == opStep && (o.inherited || d.hasBegun(o))
 }
