@@ -199,15 +199,22 @@ func testReservedStreams(t *testing.T, g *gate) {
 	if reserved < 5 {
 		t.Errorf("only %d events are in reserved streams", reserved)
 	}
-	for _, q := range []client.Query{{}, {Reverse: true}, {Actor: "token/bob"}, {Stream: "kv/b"}, {Stream: "run/secret-1"}, {Stream: "edri/audit"}, {StreamPrefix: "kv/"}, {StreamPrefix: "run/"}} {
+	for _, q := range []client.Query{{}, {Reverse: true}, {Actor: "token/bob"}} {
 		events := g.read("eve", q)
 		for _, e := range events {
 			if isReserved(e.Stream) {
 				t.Errorf("%+v: got an event of stream %s", q, e.Stream)
 			}
 		}
-		if all := q.Stream == "" && q.StreamPrefix == ""; all != (len(events) > 0) {
-			t.Errorf("%+v: got %d events", q, len(events))
+		if len(events) == 0 {
+			t.Errorf("%+v: got no events", q)
+		}
+	}
+	for _, read := range []string{
+		`{"stream":"kv/b"}`, `{"stream":"run/secret-1"}`, `{"stream":"run/absent"}`, `{"stream":"edri/audit"}`, `{"streamPrefix":"kv/"}`, `{"streamPrefix":"run/"}`,
+	} {
+		if code, answer := g.ask("eve", "Events/Read", read); code != "permission_denied" {
+			t.Errorf("%s: %s %s", read, code, answer)
 		}
 	}
 	if answer := g.must("eve", "Events/ListStreams", `{}`); regexp.MustCompile(`"(kv|run|edri)/`).MatchString(answer) || !strings.Contains(answer, "open") {
@@ -248,7 +255,7 @@ func testHidden(t *testing.T, g *gate) {
 	if err := g.admin.PurgeStream(g.ctx, "bob/secret", 2); err != nil {
 		t.Fatal(err)
 	}
-	numbers := regexp.MustCompile(`\s|"cursor":\s*"[^"]*"|\d+`)
+	numbers := regexp.MustCompile(`\s|"(cursor|value)":\s*"[^"]*"|\d+`)
 	for procedure, questions := range map[string][]string{
 		"Events/Read": {
 			`{"stream":"bob/HERE"}`, `{"stream":"bob/HERE","from":1}`, `{"stream":"bob/HERE","from":1,"reverse":true}`, `{"type":"HERE"}`,
@@ -263,6 +270,7 @@ func testHidden(t *testing.T, g *gate) {
 		for _, question := range questions {
 			fill := func(with string) string {
 				code, answer := g.ask("ann", procedure, strings.ReplaceAll(question, "HERE", with))
+				answer = strings.ReplaceAll(answer, "bob/"+with, "bob/HERE") // a denial repeats the question
 				return numbers.ReplaceAllString(code+answer, "N")
 			}
 			there := secret
@@ -296,8 +304,8 @@ func testDeadLetters(t *testing.T, g *gate) {
 	if answer := g.must("bob", "Subscriptions/ListDead", `{"subscription":"s"}`); !strings.Contains(answer, secret) {
 		t.Errorf("dead letters of somebody who may read them: %s", answer)
 	}
-	if n := len(g.read("ann", client.Query{Stream: "dead/s"})); n != 0 {
-		t.Errorf("the stream of dead letters shows %d events", n)
+	if code, answer := g.ask("ann", "Events/Read", `{"stream":"dead/s"}`); code != "permission_denied" {
+		t.Errorf("the stream of dead letters: %s %s", code, answer)
 	}
 	// Neither a subscription nor its stream of dead letters leads there.
 	for _, config := range []string{`{"stream":"bob/secret"}`, `{}`, `{"stream":"ann/1","deadLetterStream":"bob/secret"}`} {

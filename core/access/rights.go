@@ -74,6 +74,62 @@ func (r *Rights) Allows(right core.Right) bool {
 	return false
 }
 
+// Readable returns the permissions to read the streams that a pattern selects, or parts of them, in a fixed order.
+// For the histories of runs, these are permissions on workflows.
+func (r *Rights) Readable(pattern string) []core.Right {
+	var rights []core.Right
+	add := func(object core.Object, name string) {
+		if right := (core.Right{Verb: core.Read, Object: object, Name: name}); name != "" && r.Allows(right) {
+			rights = append(rights, right)
+		}
+	}
+	for _, name := range r.Granted(core.Read, core.Streams) {
+		add(core.Streams, Intersect(name, pattern))
+	}
+	for _, name := range r.Granted(core.Read, core.Keys) {
+		add(core.Streams, Intersect(event.KeyStreamPrefix+strings.TrimSuffix(name, "/*"), pattern))
+	}
+	add(core.Streams, Intersect(ownStreamPrefix+"*", pattern))
+	if Intersect(event.RunStreamPrefix+"*", pattern) != "" {
+		for _, name := range r.Granted(core.Read, core.Workflows) {
+			add(core.Workflows, name)
+		}
+	}
+	slices.SortFunc(rights, func(a, b core.Right) int { return cmp.Or(cmp.Compare(a.Object, b.Object), cmp.Compare(a.Name, b.Name)) })
+	return slices.CompactFunc(rights, func(a, b core.Right) bool { return a.Object == b.Object && a.Name == b.Name })
+}
+
+// Granted returns the name patterns of the grants with a verb and a kind of object.
+func (r *Rights) Granted(verb core.Verb, object core.Object) (patterns []string) {
+	if r.everything {
+		return []string{"*"}
+	}
+	for _, m := range r.roles {
+		for _, g := range m.grants {
+			if slices.Contains(g.May, verb) {
+				patterns = append(patterns, g.Names[object]...)
+			}
+		}
+	}
+	return patterns
+}
+
+// Intersect returns the pattern of the names that two patterns share, or "" if they share none. A pattern is a name,
+// or a prefix followed by *.
+func Intersect(a, b string) string {
+	includes := func(wide, narrow string) bool {
+		prefix, isPrefix := strings.CutSuffix(wide, "*")
+		return wide == narrow || isPrefix && strings.HasPrefix(narrow, prefix)
+	}
+	switch {
+	case includes(a, b):
+		return b
+	case includes(b, a):
+		return a
+	}
+	return ""
+}
+
 // action is the part of a right without the name.
 type action struct {
 	verb   core.Verb

@@ -129,7 +129,7 @@ func TestAParkedStreamEndsWithItsReason(t *testing.T) {
 		lifetime, stop := context.WithCancel(t.Context())
 		defer stop()
 		f := serve(t, Config{Lifetime: lifetime})
-		rights := &granted{list: map[string][]core.Right{"ann": {{Verb: core.Read, Object: core.Streams, Name: "*"}}}}
+		rights := grantedTo("ann", core.Right{Verb: core.Read, Object: core.Streams, Name: "*"})
 		f.url = listen(t, Identify(rights, nil, f.service.handler()))
 		stream := f.park(f.dial(), "", "HTTP/1.1", "Authorization: Bearer ann")
 		cause(f, rights, stop)

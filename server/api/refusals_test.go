@@ -21,7 +21,7 @@ func TestRefusedRequestsAreCounted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rights := &granted{list: map[string][]core.Right{"ann": {{Verb: core.Read, Object: core.Streams, Name: "a"}}}}
+	rights := grantedTo("ann", core.Right{Verb: core.Read, Object: core.Streams, Name: "a"})
 	url := listen(t, Identify(rights, refusals, f.service.handler()))
 	f.url = url
 	ask := func(method, path, token, body string) {

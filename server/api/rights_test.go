@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -18,6 +19,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/server/api/internal/auth"
 )
@@ -25,7 +27,7 @@ import (
 // granted is what callers may do in a test. Their tokens are their names.
 type granted struct {
 	mu   sync.Mutex
-	list map[string][]core.Right // names may end in a star
+	list map[string]*access.Rights
 
 	outdated bool
 }
@@ -33,7 +35,11 @@ type granted struct {
 func (g *granted) set(principal string, rights ...core.Right) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.list[principal] = rights
+	var grants []access.Grant
+	for _, r := range rights {
+		grants = append(grants, access.Grant{May: []core.Verb{r.Verb}, Names: map[core.Object][]string{r.Object: {r.Name}}})
+	}
+	g.list[principal] = access.RightsOf(grants)
 }
 
 func (g *granted) forget(principal string) {
@@ -52,7 +58,7 @@ func (g *granted) HolderOf(token string) (string, bool) {
 func (g *granted) GrantsOf(principal string) (consensus.Grants, uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return someGrants(g.list[principal]), 0
+	return cmp.Or(g.list[principal], access.RightsOf(nil)), 0
 }
 
 func (g *granted) Revoked([32]byte) bool { return false }
@@ -63,25 +69,18 @@ func (g *granted) Outdated() bool {
 	return g.outdated
 }
 
-type someGrants []core.Right
-
-func (s someGrants) Everything() bool { return false }
-
-func (s someGrants) Allows(r core.Right) bool {
-	for _, g := range s {
-		prefix, open := strings.CutSuffix(g.Name, "*")
-		if g.Verb == r.Verb && g.Object == r.Object && (g.Name == r.Name || open && strings.HasPrefix(r.Name, prefix)) {
-			return true
-		}
-	}
-	return false
+// grantedTo returns rights in which only one principal has any.
+func grantedTo(principal string, rights ...core.Right) *granted {
+	g := &granted{list: map[string]*access.Rights{}}
+	g.set(principal, rights...)
+	return g
 }
 
 // guarded starts a node whose callers have rights.
 func guarded(t *testing.T) (*fixture, *granted) {
 	t.Helper()
 	f := serve(t, Config{})
-	rights := &granted{list: map[string][]core.Right{}}
+	rights := &granted{list: map[string]*access.Rights{}}
 	f.url = listen(t, Identify(rights, nil, f.service.handler()))
 	return f, rights
 }
@@ -100,7 +99,7 @@ func (f *fixture) as(token string) *client.Client {
 
 func TestCallersAreKnownByTheirFirstCredential(t *testing.T) {
 	t.Parallel()
-	rights := &granted{list: map[string][]core.Right{"token/ann": nil}}
+	rights := grantedTo("token/ann")
 	certificate := func(uri, name string) *tls.ConnectionState {
 		cert := &x509.Certificate{Subject: pkix.Name{CommonName: name}}
 		if u, err := url.Parse(uri); err == nil && uri != "" {
@@ -168,11 +167,8 @@ func TestReadsLeaveOutWhatTheCallerMayNotSee(t *testing.T) {
 	}
 	rights.set("reader", core.Right{Verb: core.Read, Object: core.Streams, Name: "b/*"})
 	reader := f.as("reader")
-	for name, q := range map[string]client.Query{"all": {}, "backwards": {Reverse: true}, "of a type": {Types: client.TypesOf("test.event")}, "a category": {StreamPrefix: "a/"}, "a stream": {Stream: "a/1"}} {
-		want := 2
-		if q.Stream != "" || q.StreamPrefix != "" {
-			want = 0
-		}
+	for name, q := range map[string]client.Query{"all": {}, "backwards": {Reverse: true}, "of a type": {Types: client.TypesOf("test.event")}, "a wider prefix": {StreamPrefix: "b"}} {
+		const want = 2
 		got := 0
 		for e, err := range reader.Read(ctx, q) {
 			if err != nil {

@@ -179,9 +179,6 @@ func (k PastKey) lastInStream(ctx context.Context, c *client.Client, o client.Ke
 		q.Consistency = client.Linearizable
 	}
 	e, err := k.lastEvent(ctx, c, q)
-	if err == nil && e.Position == 0 {
-		err = k.checkReadable(ctx, c)
-	}
 	if err == nil {
 		q.From = e.Position + 1
 		err = checkNoChangeDeleted(ctx, c, q)
@@ -237,15 +234,6 @@ func (k PastKey) lastEvent(ctx context.Context, c *client.Client, q client.Query
 		}
 	}
 	return ofBucket, nil
-}
-
-// checkReadable returns denied if the bucket's stream is hidden from the caller. A hidden stream looks empty.
-func (k PastKey) checkReadable(ctx context.Context, c *client.Client) error {
-	user, err := WhoAmI(ctx, c)
-	if err != nil || user.May("read", "streams", event.KeyStreamPrefix+k.Bucket) && user.May("read", "keys", k.Bucket+"/*") {
-		return err
-	}
-	return event.Errorf(event.CodeDenied, "the stream is hidden")
 }
 
 // checkNoChangeDeleted returns compacted if a change from q.From on may be missing. It asks for each type,

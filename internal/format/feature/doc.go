@@ -299,6 +299,8 @@ const (
 	Blobs = 8
 	// ConsoleSessions stores the sessions of the console, so that a logout holds at every node.
 	ConsoleSessions = 8
+	// RightsInSearchCursors lists the reader's permissions in the cursor of a read with a where. Older nodes refuse that.
+	RightsInSearchCursors = 8
 	// PurgeBlocks stores the positions of purged single events as bitmaps.
 	PurgeBlocks = 8
 	// RunsTakeData makes a deleted run leave a row by which the leader purges its history, output and requests. It adds

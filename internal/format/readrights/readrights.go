@@ -9,6 +9,9 @@ import (
 // Header lists name patterns by kind of object, encoded like the query of a URL: streams=order%2F%2A&keys=%2A.
 const Header = "Edri-Read-Rights"
 
+// EmptyStream never has an event. Every caller may read it, to learn how far the history goes.
+const EmptyStream = "edri/none"
+
 // maxBytes keeps the header within the default limits of common proxies. A longer header is not sent.
 const maxBytes = 6000
 

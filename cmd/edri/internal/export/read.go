@@ -114,7 +114,7 @@ func (r *run) warnOfOwnStreams(ctx context.Context, from event.Position) error {
 		reader.Close()
 		if warned || event.CodeOf(err) == event.CodeCompacted {
 			r.reporter.Warn(warnings.DeletedEvents, fmt.Sprintf("the export may lack events of the streams %s* since position %d: retention or a purge has deleted them", prefix, from))
-		} else if err != nil {
+		} else if err != nil && event.CodeOf(err) != event.CodeDenied { // hidden streams are no part of the export
 			return err
 		}
 	}

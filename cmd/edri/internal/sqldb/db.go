@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/internal/origin"
 )
 
@@ -193,7 +194,7 @@ func (db *DB) fixLast(ctx context.Context) (err error) {
 	}
 	db.lineage = status.Lineage
 	db.last = 0
-	r := db.client.OpenRead(ctx, client.Query{Stream: "edri/none", Epoch: db.epoch, Consistency: client.Linearizable})
+	r := db.client.OpenRead(ctx, client.Query{Stream: readrights.EmptyStream, Epoch: db.epoch, Consistency: client.Linearizable})
 	defer r.Close()
 	r.OnProgress(func(p event.Position) { db.last = p })
 	for r.Next() {

@@ -1,11 +1,13 @@
 package auth
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/log"
@@ -13,10 +15,44 @@ import (
 )
 
 // EventRights decides which events a caller may read. Nil grants allow all events.
-type EventRights struct{ grants consensus.Grants }
+type EventRights struct {
+	grants consensus.Grants
+	listed *access.Rights // the same rights, also if they allow everything; nil if rights are not checked
+}
 
 // EventRights returns the caller's current rights to read events.
-func (c Caller) EventRights() EventRights { return EventRights{c.Grants()} }
+func (c Caller) EventRights() (e EventRights) {
+	if c.Rights == nil {
+		return e
+	}
+	grants, _ := c.Rights.GrantsOf(c.Principal)
+	if !grants.Everything() {
+		e.grants = grants
+	}
+	e.listed, _ = grants.(*access.Rights)
+	return e
+}
+
+// Same reports whether the rights are certainly those of an earlier call of Caller.EventRights.
+func (e EventRights) Same(earlier EventRights) bool { return e.listed == earlier.listed }
+
+// Readable is access.Rights.Readable. It returns nothing if rights are not checked.
+func (e EventRights) Readable(pattern string) []core.Right {
+	if e.listed == nil {
+		return nil
+	}
+	return e.listed.Readable(pattern)
+}
+
+// HidesAll reports whether the caller may read no event of the streams that a pattern selects.
+func (e EventRights) HidesAll(pattern string) bool {
+	return e.grants != nil && len(e.Readable(pattern)) == 0
+}
+
+// OnSomeWorkflow reports whether the caller has a permission on any workflow.
+func (e EventRights) OnSomeWorkflow(verb core.Verb) bool {
+	return e.listed != nil && len(e.listed.Granted(verb, core.Workflows)) > 0
+}
 
 // Hides reports whether the caller may read neither an event's stream, nor the workflow in whose history the event is.
 func (e EventRights) Hides(r *log.Record) bool {
@@ -73,4 +109,13 @@ func (e EventRights) Require(rights []core.Right) error {
 		}
 	}
 	return nil
+}
+
+// ExplainDenial returns the error for a read that lacks a permission, unless the caller's credential or last role is
+// gone too.
+func (c Caller) ExplainDenial(denied error) error {
+	if c.Lost() {
+		return errReopen()
+	}
+	return cmp.Or(c.StillNeeds(), denied)
 }

@@ -94,7 +94,12 @@ func catchUp(ctx context.Context, replica replicated, token string) *event.Error
 // NeedsFresh is StillNeeds at the start of a call: a right that the caller lacks may have been
 // granted through another node a moment ago.
 func (c Caller) NeedsFresh(ctx context.Context, rights ...core.Right) error {
-	err := c.StillNeeds(rights...)
+	return c.CheckFresh(ctx, func() error { return c.StillNeeds(rights...) })
+}
+
+// CheckFresh returns the result of a check of the caller's rights. After a denial, it catches up and checks again.
+func (c Caller) CheckFresh(ctx context.Context, check func() error) error {
+	err := check()
 	replica, lags := c.Rights.(replicated)
 	if !lags || event.CodeOf(err) != event.CodeDenied {
 		return err
@@ -102,7 +107,7 @@ func (c Caller) NeedsFresh(ctx context.Context, rights ...core.Right) error {
 	if err := catchUp(ctx, replica, ""); err != nil {
 		return err
 	}
-	return c.StillNeeds(rights...)
+	return check()
 }
 
 // AwaitFirstRole catches up with the leader if the caller has no role, because its first role may be on its way.

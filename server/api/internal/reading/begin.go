@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
@@ -17,7 +18,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-// BeginScan begins a read that leaves out hidden events; from the zero caller none is hidden.
+// BeginScan begins a read that leaves out hidden events; from the zero caller none is hidden. It denies a read of a
+// stream or a prefix that is all hidden, and a read whose cursor relies on a permission that the reader lacks.
 func BeginScan(ctx context.Context, s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest, tail bool) (*Scan, error) {
 	if _, err := NewQuery(request); err != nil {
 		return nil, err // before the wait
@@ -55,13 +57,31 @@ func BeginScan(ctx context.Context, s *backend.Service, reader auth.Caller, requ
 	if err := s.Await(ctx, fresh); err != nil {
 		return nil, err
 	}
-	request, quiet, err := restrictRead(s, reader, request)
+	var begun *Scan
+	err = reader.CheckFresh(ctx, func() (err error) {
+		begun, err = beginAs(s, reader, request, tail)
+		return err
+	})
+	return begun, err
+}
+
+// beginAs begins a read with the reader's present rights.
+func beginAs(s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest, tail bool) (*Scan, error) {
+	rights := reader.EventRights()
+	request, err := admit(reader, rights, request)
 	if err != nil {
 		return nil, err
 	}
+	relied := relianceOf(request)
+	request, quiet, err := restrictRead(s, reader, request, &relied)
+	if err != nil {
+		return nil, err
+	}
+	relied.unlisted = relied.unlisted || !listsRights(s, reader, request)
+	relied.update(rights)
 	begun, err := NewScan(s.Config.Node, request, tail)
 	if err == nil {
-		begun.Reader = reader
+		begun.Reader, begun.reliance = reader, relied
 		err = begun.warnAtStart(request.Cursor != "" || request.From != 0)
 	}
 	if err == nil && quiet {
@@ -96,22 +116,23 @@ func reached(s *backend.Service, cursor string) (event.Position, error) {
 	return c.Position, nil
 }
 
-// hiddenStream is read in the place of a stream that the reader may not see: errors would tell that
-// it was purged. Nothing is ever in it.
-const hiddenStream = "edri/hidden"
-
-// restrictRead adapts the read of a stream on which the reader has no right. A run's stream is still read, and
+// restrictRead denies the read of a stream on which the reader has no right. A run's stream is still read, and
 // each event is checked. If quiet is true, the reader must not be warned of the stream's deleted events.
-func restrictRead(s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest) (_ *edriv1.ReadRequest, quiet bool, err error) {
-	if request.Stream == "" || reader.May(core.Read, core.Streams, request.Stream) {
+func restrictRead(s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest, relied *reliance) (_ *edriv1.ReadRequest, quiet bool, err error) {
+	if request.Stream == "" || request.Stream == readrights.EmptyStream {
 		return request, false, nil
+	}
+	onStream := core.Right{Verb: core.Read, Object: core.Streams, Name: request.Stream}
+	denied := reader.Needs(onStream)
+	id, ofRun := runevents.RunID(request.Stream)
+	switch {
+	case denied == nil:
+		relied.fix(onStream)
+		return request, false, nil
+	case !ofRun:
+		return nil, false, reader.ExplainDenial(denied)
 	}
 	request = proto.CloneOf(request)
-	id, ofRun := runevents.RunID(request.Stream)
-	if !ofRun {
-		request.Stream = hiddenStream
-		return request, false, nil
-	}
 	v := s.Config.Node.View()
 	defer v.Close()
 	run, err := engine.RunOf(v, id, 0)
@@ -120,15 +141,24 @@ func restrictRead(s *backend.Service, reader auth.Caller, request *edriv1.ReadRe
 	case event.CodeOf(err) == event.CodeNotFound:
 	case err != nil:
 		return nil, false, err
-	case may(core.Read), may(core.Work) && request.Stream == event.RunStreamPrefix+id:
+	case may(core.Read):
+		relied.fix(core.Right{Verb: core.Read, Object: core.Workflows, Name: run.Type})
+		return request, false, nil
+	case may(core.Work) && request.Stream == event.RunStreamPrefix+id:
+		relied.fix(core.Right{Verb: core.Work, Object: core.Workflows, Name: run.Type})
 		return request, false, nil
 	case may(core.Control): // this caller can get the run, and must not conclude that it has no events
 		return nil, false, reader.Needs(core.Right{Verb: core.Read, Object: core.Workflows, Name: run.Type})
 	}
 	// An earlier or a later run with this id may be the reader's.
+	if rights := reader.EventRights(); !rights.OnSomeWorkflow(core.Read) && !rights.OnSomeWorkflow(core.Work) {
+		onWorkflow := core.Right{Verb: core.Read, Object: core.Workflows, Name: "*", Of: "the stream " + request.Stream}
+		return nil, false, reader.ExplainDenial(onWorkflow.LackedBy(reader.Principal, auth.NoGrants{}.Allows))
+	}
+	relied.patterns = []string{event.RunStreamPrefix + "*"}
 	begin := uint64(v.Journal().Begin(log.Query{Stream: request.Stream}))
 	if request.To != 0 && request.To < begin {
-		request.Stream = hiddenStream
+		request.Stream = readrights.EmptyStream // an error would tell that the stream was purged
 	} else if request.From != 0 || request.Cursor != "" {
 		request.From = max(request.From, begin)
 	}

@@ -58,11 +58,14 @@ func rouse(s *backend.Service, sleeper *wake.Sleeper, woken <-chan struct{}) boo
 	return false
 }
 
-// SkipQuiet moves a tail past the events through which it has slept.
+// SkipQuiet moves a tail past the events through which it has slept. It fails if the reader has lost a permission.
 func (s *Scan) SkipQuiet(sleeper *wake.Sleeper) error {
 	quiet, err := sleeper.Quiet()
 	if quiet = min(quiet, s.hi); quiet > s.Looked {
 		s.move(quiet, quiet)
+	}
+	if err == nil {
+		_, err = s.checkRights()
 	}
 	return err
 }

@@ -120,15 +120,6 @@ func (s *Scan) warnOfNewGaps(v *core.View) error {
 	return nil
 }
 
-// warnOfRevoked warns if the reader could see a hidden event when the read began. A reader that compares its
-// permissions before and after a read would not notice a permission that was revoked and granted again. A tail gets no
-// warning, because that would reveal events that were appended after the revocation.
-func (s *Scan) warnOfRevoked(hidden *log.Record) {
-	if !s.Tail && !s.firstRights.Hides(hidden) {
-		s.Warning = "events may be missing: you lost the permission to read them during this read; get it back, and read again"
-	}
-}
-
 // unconcerned returns a test for the streams, and the prefixes of rules, whose deletion gives no warning.
 func (s *Scan) unconcerned(v *core.View) (func(streams string) bool, error) {
 	rules, err := v.Rules()

@@ -45,10 +45,10 @@ type Scan struct {
 	Whole []string
 	// Reader may not see all events; the zero caller may.
 	Reader auth.Caller
-	// firstRights are the reader's permissions during the first batch.
-	firstRights *auth.EventRights
-	// Required lists the permissions without which the read fails.
+	// Required lists the permissions without which the reader wants the read to fail.
 	Required []core.Right
+	// reliance has the other permissions without which the read fails. See lost_rights.go.
+	reliance reliance
 	// Search is the read's where; nil: it has none.
 	Search *search
 	// Wakes selects the events that end a tail's sleep.
@@ -186,6 +186,10 @@ func (s *Scan) Batch(emit func(*log.Record) (bytes int, err error)) (events int,
 	if v.Epoch != s.Epoch {
 		return 0, false, event.Errorf(event.CodeEpochChanged, "the cluster's epoch changed from %s to %s", s.Epoch, v.Epoch)
 	}
+	rights, err := s.checkRights()
+	if err != nil {
+		return 0, false, err
+	}
 	if err := s.warnOfNewGaps(v); err != nil {
 		return 0, false, err
 	}
@@ -206,13 +210,6 @@ func (s *Scan) Batch(emit func(*log.Record) (bytes int, err error)) (events int,
 	}
 	r := v.Journal().Read(narrowed)
 	defer r.Close()
-	rights := s.Reader.EventRights()
-	if err := rights.Require(s.Required); err != nil {
-		return 0, false, err
-	}
-	if s.firstRights == nil {
-		s.firstRights = new(rights)
-	}
 	hidden := 0
 	var record log.Record // one for all: emit makes it escape
 	searched := s.Search.newBatch()
@@ -234,7 +231,6 @@ func (s *Scan) Batch(emit func(*log.Record) (bytes int, err error)) (events int,
 			return events, false, err
 		}
 		if hides {
-			s.warnOfRevoked(&record)
 			hidden++
 			s.move(record.Position, record.Position)
 			continue
@@ -323,7 +319,7 @@ func (s *Scan) Cursor() string {
 		Filter: s.Search.mixInto(s.Query.Hash()), Began: s.Began(),
 	})
 	if s.Search != nil {
-		return s.Search.findings.ExtendCursor(cursor)
+		cursor = s.Search.findings.ExtendCursor(cursor)
 	}
-	return cursor
+	return cursor + s.reliance.suffix
 }

@@ -141,6 +141,9 @@ func warnOfGroups(ctx context.Context, a *app.App, c *client.Client, principal s
 // warnOfTokens names the existing tokens that a person has created, as far as the caller sees them in the audit stream.
 func warnOfTokens(ctx context.Context, a *app.App, c *client.Client, principal string, existing []client.TokenInfo) error {
 	for e, err := range c.Read(ctx, client.Query{Stream: event.AuditStream, Type: "edri.token.created", Actor: principal}) {
+		if event.CodeOf(err) == event.CodeDenied {
+			break
+		}
 		var created struct{ Name, ID string }
 		if err == nil {
 			err = json.Unmarshal(e.Data, &created)
