@@ -182,13 +182,13 @@ func TestADialogForAllDeadLettersChangesOnlyThoseThatItCounted(t *testing.T) {
 	h.append("s", "t", "2")
 	h.append("s", "t", "3")
 	h.await("subscription?name=mail", "Dead letters 3")
-	redrive := h.openDialog("dead.redrive-all?name=mail&all=1", "Redrive 3 dead letters of mail")
+	redrive := h.openDialog("dead.redrive-all?name=mail&all=1", "Redrive 3 dead letters of mail", "redrive mail --all --cutoff")
 	h.append("s", "t", "4")
 	h.await("subscription?name=mail", "Dead letters 4")
 	h.expect(redrive(), http.StatusOK, "Redrove 3 dead letters")
 
 	h.await("subscription?name=mail", "Dead letters 4")
-	dismiss := h.openDialog("dead.dismiss?name=mail&all=1", "Dismiss 4 dead letters of mail")
+	dismiss := h.openDialog("dead.dismiss?name=mail&all=1", "Dismiss 4 dead letters of mail", "dismiss mail --all --cutoff")
 	_, err = h.client.Redrive(t.Context(), "mail", first) // it fails again
 	h.must(err)
 	h.append("s", "t", "5")

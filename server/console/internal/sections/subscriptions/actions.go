@@ -135,12 +135,12 @@ func onSubscription(verb string, a url.Values) shell.Command {
 	return shell.Edri("subscriptions "+verb, a.Get("name")).Args(a["position"]...).Switch("all", a.Has("all"))
 }
 
-// deadCommand returns a command on dead letters, or "" for a group, which the command line cannot name.
+// deadCommand returns a command on dead letters, or "" for a group or a period, which the command line cannot name.
 func deadCommand(verb string, a url.Values) string {
-	if a.Has("group") {
+	if a.Has("group") || a.Get("since")+a.Get("until") != "" {
 		return ""
 	}
-	return onSubscription(verb, a).Flag("reason", a.Get("reason")).String()
+	return onSubscription(verb, a).Flag("cutoff", a.Get("shown")).Flag("reason", a.Get("reason")).String()
 }
 
 func seekSubscription(v *ui.Visit, a url.Values) (ui.Outcome, error) {
