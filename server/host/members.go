@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/reasons"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/worker/foreign"
@@ -22,6 +23,12 @@ import (
 
 // joinTime is how long the hello waits for the members. A member cannot join while there is no leader.
 const joinTime = 2 * time.Second
+
+// The pauses between the attempts of a member that lacks a permission.
+const (
+	firstDeniedPause   = 100 * time.Millisecond
+	longestDeniedPause = 2 * time.Second
+)
 
 // subscriptionError is why the member of a subscription has ended.
 type subscriptionError struct {
@@ -67,13 +74,12 @@ func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run fu
 	work.Store(int64(len(c.hello.Subscriptions) + len(c.hello.Workflows)))
 	for i, s := range c.hello.Subscriptions {
 		joined := sync.OnceFunc(func() { joins <- struct{}{} })
-		ctx := nodeconsumer.WithJoined(ctx, joined)
 		run(func() error {
 			deliveries, ok := cluster.(managers.Cluster)
 			if !ok {
 				return subscriptionError{s.Name, invalid("this host serves no subscriptions")}
 			}
-			err := c.members.Run(spans.Hosted(ctx), i, deliveries)
+			err := c.runMember(ctx, i, deliveries, joined)
 			if err == nil {
 				return nil
 			}
@@ -93,6 +99,39 @@ func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run fu
 			return
 		case <-ctx.Done():
 			return
+		}
+	}
+}
+
+// runMember runs the member of the hello's subscription with an index. After a denial it logs an error and keeps
+// trying, unless the worker has no other work and has never joined. It calls joined when the hello need not wait.
+func (c *conn) runMember(ctx context.Context, index int, cluster managers.Cluster, joined func()) error {
+	var isNews atomic.Bool // the member has joined since the last report of a denial
+	ctx = nodeconsumer.WithJoined(ctx, func() {
+		isNews.Store(true)
+		joined()
+	})
+	isAlone := len(c.hello.Subscriptions)+len(c.hello.Workflows) == 1
+	pauses := timing.Backoff{First: firstDeniedPause, Max: longestDeniedPause}
+	for first := true; ; first = false {
+		err := c.members.Run(spans.Hosted(ctx), index, cluster)
+		hasJoined := isNews.Swap(false)
+		if event.CodeOf(err) != event.CodeDenied || first && isAlone && !hasJoined {
+			return err
+		}
+		joined()
+		select {
+		case <-c.welcomed:
+		case <-ctx.Done():
+			return nil
+		}
+		if first || hasJoined {
+			pauses.Reset()
+			c.logger().Error("worker lacks a permission for a subscription; it keeps trying, and goes on with its other work",
+				"subscription", c.hello.Subscriptions[index].Name, "error", err)
+		}
+		if timing.Sleep(ctx, timing.Jitter(pauses.Next())) != nil {
+			return nil
 		}
 	}
 }

@@ -95,6 +95,9 @@ type inbox struct {
 // Receive implements run.Session.
 func (s *budgetedSession) Receive() ([]run.Message, error) {
 	messages, err := s.Session.Receive()
+	if event.CodeOf(err) == event.CodeDenied { // the runner reports it, and retries the denied workflow
+		return nil, err
+	}
 	if err != nil {
 		return nil, s.c.endFor(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -49,6 +50,10 @@ type session struct {
 	cluster run.Cluster
 	epoch   event.Epoch // the cluster's epoch, or zero if it is not known
 	defs    map[run.Workflow]*machine.Definition
+	// serves are the workflows of defs that have not moved to another session, sorted by name. Only work uses them.
+	serves []run.Workflow
+	// split starts another session for some workflows.
+	split func(...*machine.Definition)
 
 	// alwaysReplays makes the worker discard a run's state whenever the run's code waits, so that the run
 	// is replayed before each input.
@@ -96,14 +101,17 @@ func (s *session) work(ctx context.Context) error {
 	s.steps.Base, s.steps.Gate, s.replayer.Base = s.base, foreign.GateOf(ctx), s.base
 	defer s.stop(attempt.ErrShutdown)
 	defer s.leave()
+	s.serves = slices.SortedFunc(maps.Keys(s.defs), func(a, b run.Workflow) int { return cmp.Compare(a.Type, b.Type) })
 	pauses := timing.Backoff{First: firstRetry, Max: longestRetry}
 	for ctx.Err() == nil {
 		conn, end, err := s.connect(ctx)
 		switch {
 		case err == nil:
-			pauses.Reset()
-			s.serve(ctx, conn)
+			err = s.serve(ctx, conn)
 			end()
+			if staysDenied := s.ended(err); !staysDenied {
+				pauses.Reset()
+			}
 		case ctx.Err() != nil:
 		case isPermanent(err), s.steps.Gate == nil && isClosedClient(err): // an SDK must move to another host instead
 			return fmt.Errorf("work: %w", err)
@@ -115,6 +123,41 @@ func (s *session) work(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// ended handles the error with which a connection has ended, and reports whether the next one needs another permission.
+// A denied workflow gives up its runs and moves to a session of its own, so that the other workflows go on.
+func (s *session) ended(err error) (staysDenied bool) {
+	if event.CodeOf(err) != event.CodeDenied {
+		if err != nil {
+			s.warn("session ended; the worker begins another", err)
+		}
+		return false
+	}
+	at := slices.IndexFunc(s.serves, func(w run.Workflow) bool {
+		return strings.Contains(err.Error(), fmt.Sprintf("workflows: [%q]", w.Type)) // only the message names the permission
+	})
+	if at >= 0 {
+		s.dropRunsOf(s.serves[at].Type)
+	}
+	if at < 0 || len(s.serves) == 1 {
+		s.warn("worker lacks a permission for a workflow; it keeps trying, and goes on with its other work", err)
+		return true
+	}
+	s.split(s.defs[s.serves[at]])
+	s.serves = slices.Delete(s.serves, at, at+1)
+	return false
+}
+
+func (s *session) dropRunsOf(workflow string) {
+	s.mu.Lock()
+	runs := maps.Clone(s.runs)
+	s.mu.Unlock()
+	for number, r := range runs {
+		if r.run.Type == workflow {
+			s.revoke(&run.Revoke{Number: number, Reason: "the worker may not work on its workflow"})
+		}
+	}
 }
 
 // warn logs a connection problem. It logs a warning if the problem lasts, or if no planned stop of a node explains it.
@@ -171,18 +214,17 @@ func (s *session) asWorker() run.Worker {
 	s.load.begin()
 	w := run.Worker{Name: s.cfg.Name, SDK: "go " + release.Version, Rules: replayrules.Newest, Epoch: s.epoch, Credits: max(0, s.cfg.CacheSize-len(s.runs))}
 	w.FirstRules = replayrules.Newest
-	for name := range s.defs {
-		w.Workflows = append(w.Workflows, name)
-	}
-	slices.SortFunc(w.Workflows, func(a, b run.Workflow) int { return cmp.Compare(a.Type, b.Type) })
+	w.Workflows = slices.Clone(s.serves)
 	for number, r := range s.runs {
 		w.Held = append(w.Held, run.Held{Number: number, Advance: r.committed.Load()})
 	}
 	return w
 }
 
-// serve handles the leader's messages in one session, until the session or ctx ends.
-func (s *session) serve(ctx context.Context, conn run.Session) {
+// serve handles the leader's messages in one session, until the session or ctx ends. It returns why the session
+// has ended, or nil if ctx has.
+func (s *session) serve(ctx context.Context, conn run.Session) error {
+	var why error
 	s.begin(conn)
 	ended := make(chan struct{})
 	go func() {
@@ -191,7 +233,7 @@ func (s *session) serve(ctx context.Context, conn run.Session) {
 			messages, err := conn.Receive()
 			if err != nil {
 				if ctx.Err() == nil {
-					s.warn("session ended; the worker begins another", err)
+					why = err
 				}
 				return
 			}
@@ -217,7 +259,7 @@ func (s *session) serve(ctx context.Context, conn run.Session) {
 		case <-ended:
 			s.begin(nil)
 			conn.Close(false)
-			return
+			return why
 		case <-tick.C:
 			s.send(run.Reply{Alive: true})
 		case <-ctx.Done():
@@ -225,7 +267,7 @@ func (s *session) serve(ctx context.Context, conn run.Session) {
 			conn.Close(true)
 			<-ended
 			s.begin(nil)
-			return
+			return nil
 		}
 	}
 }

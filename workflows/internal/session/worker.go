@@ -61,19 +61,26 @@ type stats struct{ held, replays, advances, blocked, stuck atomic.Int64 }
 // Work serves the workflows, which are sorted by ascending version, until ctx ends or a session fails permanently.
 // When it returns, the worker holds no runs.
 func (w *Worker) Work(ctx context.Context, c run.Cluster, epoch event.Epoch, defs []*machine.Definition) error {
-	sessions := w.sessions(c, epoch, defs)
-	errs := make([]error, len(sessions))
 	var wg sync.WaitGroup
+	var mu sync.Mutex // guards errs
+	var errs []error
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	for i, s := range sessions {
-		s.alwaysReplays = checking.ReplaysEachTurn(ctx)
-		wg.Go(func() {
-			if errs[i] = s.work(ctx); errs[i] != nil {
-				cancel()
-			}
-		})
+	var start func(defs ...*machine.Definition)
+	start = func(defs ...*machine.Definition) {
+		for _, s := range w.sessions(c, epoch, defs) {
+			s.alwaysReplays, s.split = checking.ReplaysEachTurn(ctx), start
+			wg.Go(func() {
+				if err := s.work(ctx); err != nil {
+					cancel()
+					mu.Lock()
+					defer mu.Unlock()
+					errs = append(errs, err)
+				}
+			})
+		}
 	}
+	start(defs...)
 	wg.Wait()
 	return errors.Join(errs...)
 }
