@@ -18,7 +18,7 @@ import (
 
 // doorkeeper is the state machine of one node whose operation 40 is held: "no" is not
 // admitted, all else only after operation 41 with the same text, which it enqueues.
-// "call" has no responder until operation 42 "subscribe" is observed.
+// "call" has no responder until operation 42 "subscribe" is observed. "refuse CODE" is refused with that code.
 type doorkeeper struct {
 	node func() *consensus.Node
 	slow chan struct{} // if not nil, Observe waits for it
@@ -40,6 +40,9 @@ func (d *doorkeeper) Admit(op uint32, body []byte) *event.Error {
 	d.asked = append(d.asked, fmt.Sprint(op, " ", string(body)))
 	if string(body) == "no" {
 		return event.Errorf(event.CodeStaleToken, "told to refuse")
+	}
+	if code, ok := strings.CutPrefix(string(body), "refuse "); ok {
+		return event.Errorf(event.Code(code), "told to refuse")
 	}
 	if string(body) == "call" && !slices.Contains(d.observed, "42 subscribe") {
 		return event.Errorf(event.CodeNoResponder, "nobody has subscribed")
@@ -138,6 +141,23 @@ func TestLeaderAloneAdmits(t *testing.T) {
 			}
 			if got := k.list(&k.asked); got != asked {
 				t.Errorf("%s was asked %q, want %q", name, got, asked)
+			}
+		}
+	})
+}
+
+func TestABriefRefusalOfOneOperationIsTheErrorOfItsCommit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		c.doorkeepers()
+		defer c.endAll()
+		c.startAll()
+		c.eventually("all are ready", c.allReady)
+		for _, code := range []event.Code{event.CodeOverloaded, event.CodeUnavailable, event.CodeNotLeader} {
+			_, err := submit(c.node(c.leader()), alone(register(42, "first"), register(40, "refuse "+string(code))))
+			if err == nil || err.Code != code {
+				t.Errorf("got %v, want %s", err, code)
 			}
 		}
 	})

@@ -43,7 +43,8 @@ func (m *Mux) holds(ops []codec.Op) bool {
 // come from Seal.Append.
 //
 // Admit returns nil if all checks pass. Otherwise it stops at the first refused operation, and returns an error in the
-// same form as for a failed commit.
+// same form as for a failed commit. A refusal that passes by itself is the error of the whole commit, so that every
+// client sends the commit again.
 //
 // If the caller passes an error (refusal), every operation that needs a check fails with that error.
 func (m *Mux) Admit(sealed []byte, refusal *event.Error) *event.Error {
@@ -61,9 +62,14 @@ func (m *Mux) Admit(sealed []byte, refusal *event.Error) *event.Error {
 		if err == nil {
 			err = a.Admit(o.Number, o.Body)
 		}
-		if err != nil {
-			return failure([]event.Violation{{Op: i, Err: err}}, len(c.Ops))
+		if err == nil {
+			continue
 		}
+		switch err.Code {
+		case event.CodeOverloaded, event.CodeUnavailable, event.CodeNotLeader:
+			return err
+		}
+		return failure([]event.Violation{{Op: i, Err: err}}, len(c.Ops))
 	}
 	return nil
 }

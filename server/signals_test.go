@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -145,6 +146,44 @@ func TestSignalsOfStartsAreReceived(t *testing.T) {
 	if received != starts {
 		t.Errorf("%d runs received %d signals of %d", len(runs), received, starts)
 	}
+}
+
+func TestAHandlersSignalToAnEndingRunCostsNoAttempt(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	ctx, c := working(t, workflows.Define("drain", 1, func(ctx workflows.Context, _ struct{}) (int, error) { return drain(ctx, 0) }))
+	began(ctx, t, c, workflows.Start{ID: "first", Type: "drain"})
+	const edits = 200
+	for range edits {
+		must[client.Appended](t)(c.Append(ctx, "edits", event.ExpectAny, event.Event{Source: "/shop", Type: "edited"}))
+	}
+	m := must[*managers.Manager](t)(managers.New("edits", managers.Config{Concurrency: 8, Subscription: event.Subscription{MaxDeliver: 1}}))
+	var calls atomic.Int64
+	managers.Handle(m, "edited", func(context.Context, struct{}) (managers.Effects, error) {
+		calls.Add(1)
+		return managers.Effects{Runs: []managers.RunChange{{ID: "inbox", Workflow: "drain", Signal: "n", SignalInput: []byte("1")}}}, nil
+	})
+	handling, stop := context.WithCancel(ctx)
+	var member sync.WaitGroup
+	defer member.Wait()
+	defer stop()
+	member.Go(func() {
+		if err := m.Run(handling, c); err != nil {
+			t.Error(err)
+		}
+	})
+	for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+		if calls.Load() < edits {
+			continue
+		}
+		if s := must[client.SubscriptionInfo](t)(c.Subscription(ctx, "edits", client.Linearizable)); s.Pending == 0 && s.InFlight == 0 {
+			if s.Dead != 0 {
+				t.Errorf("%d of %d events are dead letters", s.Dead, edits)
+			}
+			return
+		}
+	}
+	t.Errorf("the handler has not finished after %d calls", calls.Load())
 }
 
 // With the result of a step the code sees the signals that the step sent, and a query sees

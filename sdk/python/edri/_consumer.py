@@ -196,7 +196,7 @@ class Consumer:
                 code = error.violations.get(0, error).code
                 if code == "already_acked":
                     return  # an earlier attempt of this commit has won, or another member
-                if code not in ("stale_token", "unavailable", "no_space") and not isinstance(error, NoToken):
+                if code not in ("stale_token", "unavailable", "overloaded", "no_space") and not isinstance(error, NoToken):
                     raise
                 position = lease.held["position"]
                 logger.warning("subscription %s: settle position %d: %s", self._subscription, position, error)

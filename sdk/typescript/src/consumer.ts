@@ -148,7 +148,7 @@ export class Consumer<T> {
       } catch (error) {
         const own = (error instanceof EdriError && error.violations.get(0)) || error;
         if (hasCode(own, "already_acked")) return; // an earlier attempt of this commit has won, or another member
-        if (!hasCode(own, "stale_token", "unavailable", "no_space") && !(error instanceof NoToken)) throw error;
+        if (!hasCode(own, "stale_token", "unavailable", "overloaded", "no_space") && !(error instanceof NoToken)) throw error;
         this.transport.warn(`edri: subscription ${this.subscription}: settle position ${settle.position}`, error);
         if (hasCode(own, "stale_token")) return; // another member has the event
       }
