@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/edri-io/edri/workflows"
@@ -65,6 +66,7 @@ func TestASignalOfAnotherTypeDoesNotEndTheRun(t *testing.T) {
 			flow := counts(on)
 			inWorld(t, func(w *world) {
 				w.start("counts", "r", nil)
+				synctest.Wait() // or the signal may arrive before the code's first call, which gives another history
 				if err := w.Signal("r", "n", "seven"); err != nil {
 					t.Fatal(err)
 				}
@@ -72,7 +74,7 @@ func TestASignalOfAnotherTypeDoesNotEndTheRun(t *testing.T) {
 				if reason != "invalid signal" || !strings.Contains(details, "input of signal n: is a text, and not a whole number") {
 					t.Fatalf("blocked by %s: %s", reason, details)
 				}
-				if got := w.kinds("r"); !slices.Equal(got, []string{"started", "signal.received", "code.called", "paused"}) {
+				if got := w.kinds("r"); !slices.Equal(got, []string{"started", "code.called", "signal.received", "code.called", "paused"}) {
 					t.Errorf("history %q", got) // and nothing was compensated
 				}
 				if err := w.Signal("r", "n", 8); err != nil {
