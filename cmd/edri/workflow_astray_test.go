@@ -17,13 +17,19 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// payrollOf calls the steps of a list of NAME:PERSON.
+// payrollOf calls the steps of a list of NAME:PERSON. It registers a step named refund as a compensation.
 func payrollOf(list []string, pay func(context.Context, string) (int, error)) workflows.Defined {
 	twice := workflows.StepOptions{Retry: workflows.Retry{Attempts: 2, Initial: 1}}
 	return workflows.Define("payroll", 1, func(ctx workflows.Context, _ any) (int, error) {
 		for _, call := range list {
 			name, who, _ := strings.Cut(call, ":")
-			if _, err := workflows.NewStep(name, pay, twice).Do(ctx, who); err != nil {
+			do := func(ctx workflows.Context) error {
+				_, err := workflows.NewStep(name, pay, twice).Do(ctx, who)
+				return err
+			}
+			if name == "refund" {
+				workflows.Compensate(ctx, do)
+			} else if err := do(ctx); err != nil {
 				return 0, err
 			}
 		}
@@ -128,6 +134,21 @@ func TestOnlyAPersonGivesAStepWithAnotherInputANewID(t *testing.T) {
 	r.says(exitOK, "workflow retry-all payroll --accept repeat")
 	r.awaits(exitOK, "workflow ls", "completed")
 	bank.has(t, "ann bob cy dan")
+}
+
+func TestACompensatedRunDoesNotFailTheCheckBecauseItStartsOver(t *testing.T) {
+	slow.Test(t)
+	r, bank := newRestorable(t), payrollBank{booked: map[string]string{}, stop: func() {}}
+	bank.deploy(r, "pay:ann refund:ann pay:bob", losesAnswerFor("bob"))
+	r.says(exitOK, "workflow start payroll --id p")
+	r.awaits(exitOK, "workflow failures", "failed")
+	const check = "workflow check -- payroll pay:ann refund:ann pay:cy"
+	if out := r.says(exitOK, check, "warning: look at the failed run p/", "unfinished step 2"); strings.Contains(out, "cannot go on") {
+		t.Errorf("the program contradicts the command: %s", out)
+	}
+	bank.stop()
+	awaitPayrollWorkers(r, 0)
+	r.says(exitOK, check, "warning: look at the failed run p/")
 }
 
 func TestAPersonAcceptsAStepThatOnlyLooksRenamed(t *testing.T) {

@@ -56,7 +56,8 @@ func CheckInstead(check *checking.Check, code []*machine.Definition) error {
 	if known == files {
 		next = returnWithin
 	}
-	results = slices.DeleteFunc(results, func(r run.CheckResult) bool { return checking.IsOfFailedRun(r.File) && !r.Astray })
+	// The command judges the failed runs, because only the cluster knows how it would retry them.
+	results = slices.DeleteFunc(results, func(r run.CheckResult) bool { return checking.IsOfFailedRun(r.File) })
 	bad := 0
 	for _, result := range results {
 		if result.Error != "" && !result.GoesOn {

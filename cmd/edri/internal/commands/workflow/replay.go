@@ -76,6 +76,9 @@ func replayWith(ctx context.Context, a *app.App, dir string, program []string, r
 		}
 		replayed[r.File] = r
 	}
+	if err := excuseRunsThatStartOver(ctx, a, replayed, runs); err != nil {
+		return err
+	}
 	return tellReplayed(a, dir, replayed, runs, check)
 }
 
