@@ -22,8 +22,9 @@ var (
 		return "payment of " + o.ID, nil
 	}, workflows.StepOptions{StartToClose: 10 * time.Second})
 
-	refund = workflows.NewStep("refund", func(ctx context.Context, payment string) (struct{}, error) {
-		fmt.Println("refund", payment)
+	refund = workflows.NewStep("refund", func(ctx context.Context, o Order) (struct{}, error) {
+		// The charge may have had no effect. Look for it at your bank here, and return if there is none.
+		fmt.Println("refund", o.ID)
 		return struct{}{}, nil
 	})
 )
@@ -34,14 +35,13 @@ var (
 var Approved = workflows.NewSignal[string]("approved")
 
 var Fulfil = workflows.Define("fulfil", 1, func(ctx workflows.Context, o Order) (string, error) {
-	payment, err := charge.Do(ctx, o)
-	if err != nil {
-		return "", err
-	}
 	workflows.Compensate(ctx, func(ctx workflows.Context) error {
-		_, err := refund.Do(ctx, payment)
+		_, err := refund.Do(ctx, o)
 		return err
 	})
+	if _, err := charge.Do(ctx, o); err != nil {
+		return "", err
+	}
 	by, ok, err := Approved.ReceiveFor(ctx, 48*time.Hour)
 	if err != nil {
 		return "", err

@@ -16,6 +16,7 @@ func ContinueAsNew(in any) error { return machine.ContinueAsNew(in) }
 func ContinueAsVersion(version uint32, in any) error { return machine.ContinueAsVersion(version, in) }
 
 // Compensate registers a function that is called if the workflow's function returns an error. Use it to reverse a
-// completed step. Compensations run in reverse order, each with a context that is not canceled. If one fails, the
-// others still run, and the run's error reports the failure. ContinueAsNew drops the compensations.
+// step. Register it before the step, and make it work also if the step had no effect. Compensations run in reverse
+// order, each with a context that is not canceled. If one fails, the others still run, and the run's error reports the
+// failure. ContinueAsNew drops the compensations.
 func Compensate(ctx Context, undo func(Context) error) { machine.Compensate(ctx, undo) }

@@ -39,6 +39,7 @@ var charge = workflows.NewStep("charge", func(ctx context.Context, order Order) 
 }, workflows.StepOptions{StartToClose: 10 * time.Second, Retry: workflows.Retry{Attempts: 5}})
 
 var refund = workflows.NewStep("refund", func(ctx context.Context, order Order) (struct{}, error) {
+	// The charge may have had no effect. Look for it at your bank here, and return if there is none.
 	managers.EmitEvent(workflows.Effects(ctx), "order/"+order.ID, orderRefunded, order)
 	return struct{}{}, nil
 })
@@ -52,13 +53,13 @@ var approved = workflows.NewSignal[string]("approved")
 
 // A workflow continues where it left off after a crash. Its side effects belong in steps.
 var fulfil = workflows.Define("fulfil", 1, func(ctx workflows.Context, order Order) (string, error) {
-	if _, err := charge.Do(ctx, order); err != nil {
-		return "", err
-	}
-	workflows.Compensate(ctx, func(ctx workflows.Context) error { // if the run fails or is canceled
+	workflows.Compensate(ctx, func(ctx workflows.Context) error { // if the run fails or is canceled, even during the charge
 		_, err := refund.Do(ctx, order)
 		return err
 	})
+	if _, err := charge.Do(ctx, order); err != nil {
+		return "", err
+	}
 	approver, ok, err := approved.ReceiveFor(ctx, 48*time.Hour)
 	if err != nil {
 		return "", err

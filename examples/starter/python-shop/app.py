@@ -37,6 +37,7 @@ def charge(order: Order) -> None:
 
 @app.step()
 def refund(order: Order) -> None:
+    # The charge may have had no effect. Look for it at your bank here, and return if there is none.
     edri.attempt().commit(edri.Append(f"order/{order.id}", edri.Event("order.refunded", order)))
 
 
@@ -48,8 +49,8 @@ def ship(order: Order) -> None:
 # A workflow continues where it left off after a crash. Its side effects belong in steps.
 @app.workflow(version=1)
 async def fulfil(order: Order) -> str:
+    flow.compensate(refund, order)  # if the run fails or is canceled, even during the charge
     await charge(order)
-    flow.compensate(refund, order)  # if the run fails or is canceled
     approver = await flow.receive("approved", str, timeout=48 * 3600)
     await ship(order)
     return f"shipped, approved by {approver}"

@@ -15,6 +15,7 @@ const charge = step("charge", { timeout: "10s", retry: { attempts: 5 } }, (order
 });
 
 const refund = step("refund", (order: Order, attempt) => {
+  // The charge may have had no effect. Look for it at your bank here, and return if there is none.
   attempt.commit({ op: "append", stream: `order/${order.id}`, event: OrderRefunded(order) });
 });
 
@@ -24,8 +25,8 @@ const ship = step("ship", ({ id, total }: Order, attempt) => {
 
 // A workflow continues where it left off after a crash. Its side effects belong in steps.
 export const fulfil = workflow("fulfil", 1, async (ctx, order: Order) => {
+  ctx.compensate(refund, order); // if the run fails or is canceled, even during the charge
   await ctx.run(charge, order);
-  ctx.compensate(refund, order); // if the run fails or is canceled
   const approver = await ctx.receive<string>("approved", { timeout: "48h" });
   await ctx.run(ship, order);
   return `shipped, approved by ${approver}`;
