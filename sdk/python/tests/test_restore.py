@@ -46,8 +46,6 @@ class Restore(AsyncCase):
         stale += [edri.CheckStream("account", 1)]
         for client in (writer, reader):
             with self.assertLogs("edri") as logs:
-                if client is writer:  # its connection breaks under this commit, which the backup might have
-                    self.assertRaises((edri.OutcomeUnknown, edri.Error), client.commit, stale[0])
                 for op in stale:
                     with self.fails("epoch_changed"):
                         client.commit(op)

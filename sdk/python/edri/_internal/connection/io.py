@@ -38,7 +38,8 @@ class Connection(Protocol):
     def interrupt(self) -> None:
         """Ends a receive that waits. Any thread may call it."""
 
-    def is_open(self) -> bool: ...
+    def is_open(self) -> bool:
+        """Reports whether an idle connection can take a request. It cannot if the node has closed it, or has sent more."""
 
     def close(self) -> None: ...
 
@@ -129,7 +130,14 @@ class _Socket:
                 socket.socket.shutdown(connected, socket.SHUT_RDWR)  # an SSLSocket would drop the TLS that is in use
 
     def is_open(self) -> bool:
-        return self._socket is not None
+        if not self._socket:
+            return False
+        try:
+            self._socket.setblocking(False)
+            socket.socket.recv(self._socket, 1, socket.MSG_PEEK)  # below TLS, which cannot peek
+        except OSError as error:
+            return isinstance(error, BlockingIOError)
+        return False
 
     def close(self) -> None:
         if self._socket:
