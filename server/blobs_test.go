@@ -2,18 +2,24 @@ package server
 
 import (
 	"bytes"
+	"context"
+	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"net/http"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows"
 )
 
 func randomBytes(size int) []byte {
@@ -159,5 +165,77 @@ func TestTheConsoleShowsNoChunks(t *testing.T) {
 		if !strings.Contains(page, want) || strings.Contains(page, "edri.blob.chunk") || strings.Contains(page, "private words") {
 			t.Errorf("%s shows a chunk, or lacks %q:\n%s", path, want, page)
 		}
+	}
+}
+
+// After a restore, the same start makes a run with the same cause and another generated id, as a second start does here.
+func TestABlobOfARunWithAGeneratedIDKeepsLaterEffectIDs(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	render := workflows.NewStep("render", func(ctx context.Context, name string) (workflows.Blob, error) {
+		if name != "" {
+			name = workflows.StepRunID(ctx) + name
+		}
+		return workflows.PutBlob(ctx, name, strings.NewReader("invoice"), workflows.BlobOptions{})
+	})
+	pay := workflows.NewStep("pay", func(ctx context.Context, _ []workflows.Blob) (string, error) { return workflows.EffectID(ctx), nil })
+	bill := workflows.Define("bill", 1, func(ctx workflows.Context, _ string) (string, error) {
+		invoice, invoiceErr := render.Do(ctx, "")
+		page, pageErr := render.Do(ctx, "/pages/1")
+		if err := errors.Join(invoiceErr, pageErr); err != nil {
+			return "", err
+		}
+		return pay.Do(ctx, []workflows.Blob{invoice, page})
+	})
+	g.workAs(access.Admin, bill)
+	var runs, keys []string
+	for _, cause := range []string{"invoice-7", "invoice-7", "invoice-8"} {
+		started := must[workflows.RunOf[string]](t)(bill.Start(g.ctx, g.admin, "", workflows.StartOptions{Cause: cause}))
+		runs, keys = append(runs, started.ID()), append(keys, must[string](t)(started.Result(g.ctx)))
+	}
+	if keys[0] != keys[1] || keys[0] == keys[2] {
+		t.Errorf("the effect ids are %q, want only the first two equal", keys)
+	}
+
+	// A put that knows the digest finds the blob under the same name, and reads nothing.
+	known := client.BlobOptions{SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte("invoice")))}
+	invoice := must[client.Blob](t)(g.admin.PutBlob(g.ctx, runs[1], iotest.ErrReader(io.ErrClosedPipe), known))
+	g.wantBlob(g.admin, invoice.ID, []byte("invoice"))
+
+	// An erasure finds the blobs by a filter for their run, and by that run's id. Two runs share two of the blobs.
+	filtered := g.admin.Owner("customer/a")
+	filtered.Runs = fmt.Sprintf("id = %q", runs[0])
+	for i, owner := range []client.Owner{filtered, g.admin.Owner(runs[1]), g.admin.Owner(runs[2])} {
+		must[client.OwnerErasure](t)(owner.Erase(g.ctx, client.RefuseOpenRuns))
+		if left, want := must[client.BlobUsage](t)(g.admin.BlobUsage(g.ctx)).Blobs, int64(4-2*i); left != want {
+			t.Errorf("the erasure of %s has left %d blobs, want %d", owner.Name, left, want)
+		}
+	}
+}
+
+func TestABlobOfARunThatASubscriptionStartsIsNamedWithoutItsPosition(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g, put := newGate(t), make(chan [2]string, 2)
+	render := workflows.NewStep("render", func(ctx context.Context, _ string) (string, error) {
+		invoice, err := workflows.PutBlob(ctx, "", strings.NewReader("invoice"), workflows.BlobOptions{})
+		put <- [2]string{workflows.StepRunID(ctx), invoice.ID}
+		return "", err
+	})
+	child := workflows.Define("child", 1, render.Do)
+	bill := workflows.Define("bill", 1, func(ctx workflows.Context, _ int) (string, error) { return child.RunChild(ctx, "") })
+	g.workAs(access.Admin, bill, child)
+	g.startFlow(child, "customer/3/17", "")
+	if chosen := <-put; !strings.HasPrefix(chosen[1], "customer/3/17/") {
+		t.Errorf("the run %s has put %s", chosen[0], chosen[1])
+	}
+	placed := event.Filter{Exact: map[string]string{"type": "order.placed"}}
+	g.fine(g.admin.Subscribe(g.ctx, event.Subscription{Name: "billing", Filter: placed, Target: &event.Target{StartWorkflow: "bill"}}, managers.Start{Now: true}))
+	g.put("orders", "order.placed", "7")
+	generated := <-put
+	_, key, _ := strings.Cut(string(g.read(access.Admin, client.Query{Stream: "run/" + generated[0]})[0].Data), `"key":"`)
+	if want := fmt.Sprintf("billing/%.32s/%x", key, sha256.Sum256([]byte("invoice"))); generated[1] != want {
+		t.Errorf("the run %s has put %s, want %s", generated[0], generated[1], want)
 	}
 }

@@ -13,7 +13,7 @@ import (
 // Runs of several owners may have the same id and put the same bytes, so a blob may have several claims.
 type Claim struct {
 	Origin    uint64   // the number of the run that began the work; 0 if no run had the name
-	Ancestors []string // the ids of the runs above that run
+	Ancestors []string // the ids of the runs above that run, and the name of the put if the blob has another
 }
 
 func (e *entry) claimKey(origin uint64) []byte {

@@ -30,6 +30,9 @@
 // blob would otherwise hold a rule for ever. The client names its upload, because a number from the cluster would make
 // a repeated Begin reserve the quota twice.
 //
+// A blob that is named after a generated run id gets another name (Store.Rename). Its upload keeps the name of the put, so
+// that no client needs to know the rule. Its claim records that name too, so that the erasure of an owner finds the blob.
+//
 // Apply does not hash, because chunks arrive in any order. The writer computes the digest and each reader checks it, so
 // a writer that lies can spoil only blobs that it may also delete. Each node has at most two chunks under way, because
 // small commits wait behind all earlier bytes in the Raft log. So a put moves at most 512 KiB in each round trip

@@ -1,6 +1,7 @@
 package blobs
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/edri-io/edri/internal/format/blob"
@@ -14,6 +15,7 @@ type op struct {
 	index  int
 	data   []byte
 	origin uint64 // of the claim that a deletion releases
+	rename string // the blob's name, if it differs from that of the upload
 }
 
 func (o *op) encode() []byte {
@@ -27,6 +29,7 @@ func (o *op) encode() []byte {
 	b = wire.AppendBytes(b, 7, o.WithRun)
 	b = wire.AppendUint(b, 8, uint64(o.index))
 	b = wire.AppendUint(b, 10, o.origin)
+	b = wire.AppendBytes(b, 11, o.rename)
 	return wire.AppendBytes(b, 9, o.data)
 }
 
@@ -55,6 +58,8 @@ func decodeOp(b []byte) (o op, err error) {
 			f.SetBytes(&o.data)
 		case 10:
 			f.SetUint64(&o.origin)
+		case 11:
+			f.SetString(&o.rename)
 		default:
 			f.Unknown()
 		}
@@ -63,4 +68,6 @@ func decodeOp(b []byte) (o op, err error) {
 	return o, f.Err()
 }
 
-func (o *op) blobKey() string { return kindBlob + blob.ID(o.Name, o.SHA256) }
+func (o *op) blobID() string { return blob.ID(cmp.Or(o.rename, o.Name), o.SHA256) }
+
+func (o *op) blobKey() string { return kindBlob + o.blobID() }

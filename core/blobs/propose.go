@@ -26,6 +26,8 @@ type Store struct {
 	Node Node
 	// Patience is how long a call is repeated while the cluster is unavailable. With 0, the caller must repeat it.
 	Patience time.Duration
+	// Rename returns the name of the blob that a put with a name makes. If it is nil, the two names are equal.
+	Rename func(ctx context.Context, node Node, name string) (string, error)
 }
 
 // Begin begins an upload. It returns the blob instead, if o.SHA256 names an existing blob.
@@ -34,6 +36,9 @@ func (s Store) Begin(ctx context.Context, u blob.Upload, o blob.Options) (*blob.
 		return nil, err
 	}
 	begin := op{Upload: u, Options: o}
+	if err := s.setRename(ctx, &begin); err != nil {
+		return nil, err
+	}
 	if err := s.propose(ctx, s.Node.ProposeBulk, ops.BeginBlob, &begin); err != nil || o.SHA256 == "" {
 		return nil, err
 	}
@@ -74,11 +79,29 @@ func (s Store) Finish(ctx context.Context, u blob.Upload, size int64, sha256 str
 	if err := cmp.Or(u.Check(), blob.CheckSize(size), blob.CheckDigest(sha256)); err != nil {
 		return blob.Info{}, err
 	}
-	if err := s.propose(ctx, s.Node.Propose, ops.FinishBlob, &op{Upload: u, Size: size, SHA256: sha256}); err != nil {
+	finish := op{Upload: u, Size: size, SHA256: sha256}
+	if err := s.setRename(ctx, &finish); err != nil {
 		return blob.Info{}, err
 	}
-	info, _, err := s.read(blob.ID(u.Name, sha256), 0, 0)
+	if err := s.propose(ctx, s.Node.Propose, ops.FinishBlob, &finish); err != nil {
+		return blob.Info{}, err
+	}
+	info, _, err := s.read(finish.blobID(), 0, 0)
 	return info, err
+}
+
+func (s Store) setRename(ctx context.Context, o *op) error {
+	if s.Rename == nil {
+		return nil
+	}
+	return s.repeat(ctx, func() error {
+		name, err := s.Rename(ctx, s.Node, o.Name)
+		if name == o.Name || err != nil {
+			return err
+		}
+		o.rename = name
+		return blob.Upload{Name: name, Key: o.Key}.Check() // the name may have become too long
+	})
 }
 
 // Abort deletes an upload, if it exists.

@@ -33,6 +33,9 @@ func (m *Machine) begin(tx *core.Tx, o *op) error {
 	if claim.Origin, claim.Ancestors, err = m.runs.Origin(tx, o.Name); err != nil {
 		return err
 	}
+	if o.rename != "" {
+		claim.Ancestors = append(claim.Ancestors, o.Name)
+	}
 	if o.SHA256 != "" {
 		if exists, err := m.renew(tx, o.blobKey(), e.lifetime, claim); exists || err != nil {
 			return err

@@ -1,4 +1,5 @@
-// Package machines has the one list of a node's state machines, and connects them.
+// Package machines has the one list of a node's state machines, and connects them. BlobName connects blobs with runs
+// and subscriptions outside apply.
 //
 // The server, the cluster in memory of workflowstest and the golden tests of core all begin
 // here. The purity test (internal/project/pure_test.go) checks the package of each machine in the list.

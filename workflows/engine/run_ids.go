@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
@@ -17,6 +18,21 @@ func HasRun(tx *core.Tx, id string) (bool, error) {
 // OnIDFreed sets the function that apply calls when the last run with an id is deleted. Its changes may be rolled back.
 // Call OnIDFreed before the node is opened.
 func (m *Machine) OnIDFreed(tell func(tx *core.Tx, id string) error) { m.applier.IDFreed = tell }
+
+// KeyOfName finds the same run as OriginOfName. It returns the run's id, or "" if there is no such run, and the key
+// from which the run's effect ids are derived.
+func KeyOfName(v *core.View, name string) (string, ids.Hash, error) {
+	for id, found := name, true; found; id, _, found = strings.CutLast(id, "/") {
+		r, err := rows.IfKnown(rows.FindRun(v, rows.Target{ID: []byte(id)}))
+		if err != nil {
+			return "", ids.Hash{}, err
+		}
+		if r != nil {
+			return id, r.PassedKey(), nil
+		}
+	}
+	return "", ids.Hash{}, nil
+}
 
 // OriginOfName finds the latest run whose id is a name, or else the name's longest beginning before a slash. It returns
 // the result of OriginOf for that run, or 0 if there is no such run. Any machine's transaction may be passed.

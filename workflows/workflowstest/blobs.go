@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/core/blobs"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/blob/blobio"
+	"github.com/edri-io/edri/server/machines"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -15,7 +16,7 @@ var _ blobio.Cluster = (*Cluster)(nil)
 
 // PutBlob stores a blob, as client.Client.PutBlob does. Its lifetime passes in the test's time.
 func (c *Cluster) PutBlob(ctx context.Context, name string, content io.Reader, o workflows.BlobOptions) (workflows.Blob, error) {
-	return blobio.Put(ctx, blobs.Store{Node: blobNode{c}}, name, content, o)
+	return blobio.Put(ctx, blobs.Store{Node: blobNode{c}, Rename: machines.BlobName}, name, content, o)
 }
 
 // OpenBlob returns a reader of a blob, as client.Client.OpenBlob does.

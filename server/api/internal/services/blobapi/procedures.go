@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/lists"
 	"github.com/edri-io/edri/server/api/internal/rpc"
+	"github.com/edri-io/edri/server/machines"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -49,7 +50,9 @@ func changing(n auth.Need) auth.Need {
 	return n.Unaudited(auth.DailyWork)
 }
 
-func storeOf(s *backend.Service) blobs.Store { return blobs.Store{Node: s.Config.Blobs} }
+func storeOf(s *backend.Service) blobs.Store {
+	return blobs.Store{Node: s.Config.Blobs, Rename: machines.BlobName}
+}
 
 func signed(n uint64) int64 { return int64(min(n, math.MaxInt64)) }
 

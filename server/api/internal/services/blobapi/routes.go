@@ -66,7 +66,9 @@ func (route route) serveAllowed(w http.ResponseWriter, r *http.Request, s *backe
 	defer cancel()
 	ctx, stop := auth.WhileAllowed(ctx, right)
 	defer stop()
-	if err := route.serve(w, r.WithContext(ctx), blobs.Store{Node: s.Config.Blobs, Patience: patience}, path); err != nil {
+	store := storeOf(s)
+	store.Patience = patience
+	if err := route.serve(w, r.WithContext(ctx), store, path); err != nil {
 		return cmp.Or(auth.WhyCut(ctx), s.WhyEnded(err))
 	}
 	return nil
