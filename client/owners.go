@@ -39,7 +39,8 @@ func (c *Client) Owner(name string) Owner { return Owner{Name: name, c: c} }
 // OpenRuns says what the erasure of an owner does with runs that have not ended.
 type OpenRuns string
 
-// The choices for open runs.
+// The choices for open runs. Only TerminateOpenRuns deletes a run that has ended with an unresolved failure, such as a
+// failed compensation. Otherwise the erasure is refused or blocked until that run is retried or dismissed.
 const (
 	RefuseOpenRuns    OpenRuns = ""          // the erasure fails with check_failed, and deletes nothing
 	CancelOpenRuns    OpenRuns = "cancel"    // the erasure waits until their code has cleaned up

@@ -31,7 +31,7 @@ func OwnerErasure(e client.OwnerErasure) string {
 	case e.Blocked != "":
 		return "blocked: " + e.Blocked
 	case e.Phase == "runs" && e.Counts.OpenRuns > 0:
-		return "waiting for open runs to end; a canceled run needs a worker, and must not be paused"
+		return "waiting for open runs to end; a canceled run needs a worker, and must not be paused; the runs that it starts are not canceled"
 	case e.Phase != "disks":
 		return "deleting the data"
 	case len(e.WaitingFor) == 0:

@@ -31,6 +31,9 @@
 // numbers. A child records its parent and up to 15 of its highest ancestors, so that it is found after they are
 // deleted. A blob outside the prefix records the runs after which it was named, and is deleted with the last of them.
 //
+// A run that ends with an unresolved failure may be the only record of a refund that is owed. So it blocks the erasure
+// before any of its data is deleted, because a retry may need that data.
+//
 // An owner starts an erasure of the disks at once. If another is unfinished, it waits for that one, for at most an
 // hour. A fixed hour between erasures would cost less, but nobody could wait for a receipt. Each search reads all runs,
 // delayed events and puts of keys, so start all erasures first if you erase many owners.

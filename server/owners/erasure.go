@@ -1,6 +1,7 @@
 package owners
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -45,6 +46,8 @@ type Erasure struct {
 	Counts    Counts         `json:"counts"`
 	Position  event.Position `json:"position,omitempty"`
 	Unreached []Unreached    `json:"unreached,omitempty"`
+	// LastRun is the number of the owner's newest run at the first request to cancel. See runsToCancel.
+	LastRun uint64 `json:"last_run,omitempty"`
 
 	// Audited is the position of the erasure's last audit event.
 	Audited  event.Position `json:"-"`
@@ -96,7 +99,7 @@ func parseErasure(row []byte) (*Erasure, error) {
 }
 
 // Plan returns the erasure that a request would start, or continue. It fails if the caller may not erase all of the
-// owner's data, or has not said what to do with its open runs.
+// owner's data, or has not said what to do with its open and unresolved runs.
 func Plan(v *core.View, request Erasure, needs func(...core.Right) error) (*Erasure, error) {
 	if how := request.OpenRuns; how != "" && how != cancelRuns && how != terminateRuns {
 		return nil, event.Errorf(event.CodeInvalid, "open runs %q: is neither %q nor %q", how, cancelRuns, terminateRuns)
@@ -113,6 +116,7 @@ func Plan(v *core.View, request Erasure, needs func(...core.Right) error) (*Eras
 	if latest != nil && latest.Phase != PhaseDone {
 		e.join(latest.Scope)
 		e.Started, e.Counts, e.Unreached = latest.Started, latest.Counts, latest.Unreached
+		e.LastRun = latest.LastRun
 	}
 	if err := e.Check(); err != nil {
 		return nil, err
@@ -125,7 +129,13 @@ func Plan(v *core.View, request Erasure, needs func(...core.Right) error) (*Eras
 		return nil, err
 	}
 	e.Counts = e.Counts.atLeast(found.Counts) // so the first answer already says that runs are open
-	return e, e.checkOpenRuns(found)
+	if e.OpenRuns == "" {
+		return e, cmp.Or(e.checkOpenRuns(found), e.checkUnresolved(found))
+	}
+	if e.OpenRuns == cancelRuns && e.LastRun == 0 && len(found.runs) > 0 {
+		e.LastRun = found.runs[len(found.runs)-1].Number
+	}
+	return e, nil
 }
 
 func (e *Erasure) checkOpenRuns(found *Found) error {
@@ -134,6 +144,17 @@ func (e *Erasure) checkOpenRuns(found *Found) error {
 	}
 	return event.Errorf(event.CodeCheckFailed, "owner %s has %s; wait for the end, or erase with the option to cancel or to terminate open runs",
 		e.Owner, plural.Count(int(found.Counts.OpenRuns), "open run"))
+}
+
+// checkUnresolved keeps an erasure from deleting the only record of work that is still owed, such as a refund. The error
+// is stored, so it must not quote the run's error.
+func (e *Erasure) checkUnresolved(found *Found) error {
+	if e.OpenRuns == terminateRuns || len(found.unresolved) == 0 {
+		return nil
+	}
+	u := found.unresolved[0]
+	return event.Errorf(event.CodeCheckFailed, "owner %s has %s, such as %s/%d (%s); retry or dismiss each such run, or erase with the option to terminate",
+		e.Owner, plural.Count(len(found.unresolved), "unresolved run"), u.ID, u.Number, cmp.Or(u.Unfinished, string(u.State)))
 }
 
 // neverReached are the kinds of places about which the cluster knows nothing.

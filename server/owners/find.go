@@ -45,9 +45,10 @@ type Found struct {
 	Counts Counts
 
 	scope       *Scope
-	runs        []engine.Run // oldest first, so parents come before their children
-	deleted     []engine.Run // the deleted runs outside the prefix that have left a history, oldest first
-	descendants []engine.Run // all that are found by their starts, deleted or not, oldest first
+	runs        []engine.Run        // oldest first, so parents come before their children
+	deleted     []engine.Run        // the deleted runs outside the prefix that have left a history, oldest first
+	descendants []engine.Run        // all that are found by their starts, deleted or not, oldest first
+	unresolved  []engine.Unresolved // of the runs that have ended
 	schedules   []string
 	delayed     []eventID
 	keys        map[string]bool // by BUCKET/KEY; true if the state has the key or its history
@@ -84,7 +85,7 @@ func Find(v *core.View, s *Scope) (*Found, error) {
 // findInState is the part of Find that decides which rights an erasure needs. It reads no events but the starts of runs.
 func findInState(v *core.View, s *Scope) (*Found, error) {
 	f := &Found{scope: s, keys: map[string]bool{}, histories: map[string]bool{}}
-	for _, find := range []func(*core.View) error{f.findRuns, f.findSchedules, f.findDelayed, f.findKeys, f.findBlobs} {
+	for _, find := range []func(*core.View) error{f.findRuns, f.findUnresolved, f.findSchedules, f.findDelayed, f.findKeys, f.findBlobs} {
 		if err := find(v); err != nil {
 			return nil, err
 		}
@@ -153,6 +154,22 @@ func (f *Found) findRuns(v *core.View) (err error) {
 		f.histories[r.ID] = true
 	}
 	return err
+}
+
+func (f *Found) findUnresolved(v *core.View) error {
+	for _, r := range f.runs {
+		if !r.Run.Ended {
+			continue
+		}
+		u, err := engine.NeedsPerson(v, r.Number)
+		if err != nil {
+			return err
+		}
+		if u.State != "" {
+			f.unresolved = append(f.unresolved, u)
+		}
+	}
+	return nil
 }
 
 // findBlobs also finds the blobs of runs outside the prefix, since a step names a blob after its run by default. It reads

@@ -190,7 +190,10 @@ func (l Leader) deleteData(ctx context.Context, e *Erasure, p *progress, needs f
 		return err
 	}
 	if found.Counts.OpenRuns > 0 {
-		return d.endRuns(ctx, e.OpenRuns, p.canceled)
+		return d.endRuns(ctx, e, p.canceled)
+	}
+	if err := e.checkUnresolved(found); err != nil {
+		return err
 	}
 	for _, step := range []func(context.Context) error{d.deleteBlobs, d.deleteRuns, d.deleteKeys, d.purgeStreams} {
 		if err := step(ctx); err != nil {
@@ -229,7 +232,7 @@ func (l Leader) waitsForHandlers(e *Erasure, p *progress) (bool, error) {
 // record saves the phase, the counts and the unfound responses, before the data is deleted.
 func (l Leader) record(ctx context.Context, e *Erasure, found *Found, unfound []Unreached) error {
 	phase, counts := PhaseData, e.Counts.atLeast(found.Counts)
-	if found.Counts.OpenRuns > 0 {
+	if found.Counts.OpenRuns > 0 || e.checkUnresolved(found) != nil {
 		phase = PhaseRuns
 	}
 	if phase == e.Phase && counts == e.Counts && len(unfound) == len(e.Unreached) {

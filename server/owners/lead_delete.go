@@ -84,12 +84,12 @@ func (d deleter) deleteSources(ctx context.Context) error {
 }
 
 // endRuns cancels or terminates the open runs. It skips the runs in the given set, and adds the others to it.
-func (d deleter) endRuns(ctx context.Context, how string, asked map[uint64]bool) error {
-	op := uint32(ops.CancelRun)
-	if how == terminateRuns {
-		op, asked = ops.TerminateRun, map[uint64]bool{}
+func (d deleter) endRuns(ctx context.Context, e *Erasure, asked map[uint64]bool) error {
+	op, runs := uint32(ops.CancelRun), runsToCancel(d.found.runs, e.LastRun)
+	if e.OpenRuns == terminateRuns {
+		op, runs, asked = ops.TerminateRun, slices.Clone(d.found.runs), map[uint64]bool{}
 	}
-	open := slices.DeleteFunc(slices.Clone(d.found.runs), func(r engine.Run) bool { return r.Run.Ended || asked[r.Number] })
+	open := slices.DeleteFunc(runs, func(r engine.Run) bool { return r.Run.Ended || asked[r.Number] })
 	if err := proposeEach(ctx, d.node, op, open, func(r engine.Run) []byte { return wire.AppendBytes(runTarget(r), 3, endReason) }); err != nil {
 		return err
 	}
@@ -97,6 +97,22 @@ func (d deleter) endRuns(ctx context.Context, how string, asked map[uint64]bool)
 		asked[r.Number] = true
 	}
 	return nil
+}
+
+// runsToCancel leaves out the runs that may be cleaning up. A child is left to its open parent. A run that has begun after
+// the run with the number last is left alone if it has the correlation of an earlier run. That is so if a compensation
+// has started it, or if a person has retried a failed run.
+func runsToCancel(runs []engine.Run, last uint64) []engine.Run {
+	isOpen, isEarlier := map[uint64]bool{}, map[string]bool{}
+	for _, r := range runs {
+		isOpen[r.Number] = !r.Run.Ended
+		if r.First <= last {
+			isEarlier[r.Correlation] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(runs), func(r engine.Run) bool {
+		return isOpen[r.Parent] || r.First > last && isEarlier[r.Correlation]
+	})
 }
 
 func (d deleter) deleteBlobs(ctx context.Context) error {

@@ -30,6 +30,7 @@ type Run struct {
 	Unread         uint64
 	Open           uint64
 	First, Next    uint64
+	Parent         uint64   // the number of the parent, or 0
 	Signals        []string // the names of the signals that the run's code waits for
 }
 
@@ -142,7 +143,7 @@ func publicRun(r *rows.Run) Run {
 		Run: stateOf(r), Status: rows.Statuses[r.Status], Paused: r.Is(rows.FlagPaused), Busy: r.Is(rows.FlagBusy), Queued: r.Queued(),
 		HashedIDs: r.Marked(rows.MarkHashed),
 		Started:   r.Started, Ended: r.Ended, Events: r.Events, Unread: r.Last - r.Read, Open: r.Open,
-		First: r.First, Next: r.Next, Signals: signals,
+		First: r.First, Next: r.Next, Parent: r.Parent, Signals: signals,
 	}
 }
 

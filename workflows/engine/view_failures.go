@@ -48,6 +48,16 @@ func (u *Unresolved) Group() string {
 	return f.Group()
 }
 
+// NeedsPerson returns a run's unresolved failure. It returns the zero value if there is none, or if the run has only
+// the interrupted calls that any cancel or termination leaves.
+func NeedsPerson(v *core.View, number uint64) (Unresolved, error) {
+	f, err := failures.UnresolvedOf(v, number)
+	if f.OnlyInterrupted {
+		return Unresolved{}, err
+	}
+	return publicFailure(f), err
+}
+
 func publicFailure(f failures.Unresolved) Unresolved {
 	return Unresolved{
 		ID: f.ID, Number: f.Number, Workflow: f.Workflow, State: f.State, Error: f.Error, Step: f.Step,

@@ -91,7 +91,8 @@ of the keys, the histories and output of the runs, and the responses and dead-le
 of all these.
 
 If the owner has open runs, the command fails and deletes nothing. Give --cancel to let their
-code clean up first, or --terminate to end them at once.
+code clean up first, or --terminate to end them at once. Only --terminate deletes a run with
+an unresolved failure, such as a failed compensation. Otherwise retry or dismiss that run.
 
 The command waits, and then prints a receipt with the places that the erasure has not
 reached. The cluster does the work, so it continues if you interrupt the command or if the
@@ -107,7 +108,7 @@ workflows of its runs, to write its keys and blobs, and to define its schedules.
 	names.addFlags(cmd)
 	flags := cmd.Flags()
 	flags.BoolVar(&cancel, "cancel", false, "cancel the owner's open runs, and wait for their ends")
-	flags.BoolVar(&terminate, "terminate", false, "terminate the owner's open runs")
+	flags.BoolVar(&terminate, "terminate", false, "terminate the owner's open runs, and delete its unresolved runs too")
 	flags.BoolVar(&leave, "no-wait", false, "start the erasure without waiting for it to finish")
 	app.DryRunVar(cmd, &dryRun)
 	cmd.RunE = a.Action(func(ctx context.Context, args []string) error {
