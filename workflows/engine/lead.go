@@ -176,8 +176,8 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 			d.versions.changed(n)
 		case note.Look:
 			wakeup.Send(d.looks)
-		case note.Ending:
-			d.releaseInputs(n.Number)
+		case note.Unseen:
+			d.releaseInputs(n.Number, func() {})
 		case func():
 			n()
 		}
@@ -298,8 +298,9 @@ func (d *dispatcher) drop(t *task) {
 
 // ask is a worker's request for all pending inputs of a run, such as signals.
 type ask struct {
-	session *Session
-	number  uint64
+	session  *Session
+	number   uint64
+	released bool // the leader has proposed to release the run's held inputs
 }
 
 // answer serves the requests in d.asks. It sends each worker the pending inputs, such as signals, of the
@@ -307,6 +308,15 @@ type ask struct {
 func (d *dispatcher) answer(v *core.View) error {
 	for _, a := range d.asks {
 		if t := d.tasks[a.number]; t != nil && t.holder == a.session && !t.paused {
+			held, err := holdsMail(v, a.number)
+			if err != nil {
+				return err
+			}
+			if held && !a.released {
+				a.released = true
+				d.releaseInputs(a.number, func() { d.queueAsk(a) })
+				continue
+			}
 			if err := d.send(v, t, true); err != nil {
 				return err
 			}

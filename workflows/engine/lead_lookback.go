@@ -2,11 +2,15 @@ package engine
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
@@ -56,12 +60,20 @@ func (l *Leader) LookBack() (more bool, err error) {
 	return l.behind, err
 }
 
-// releaseInputs lets a run's worker get the run's held inputs. If the commit fails, the worker's next try to end the run
+// releaseInputs lets a run's worker get the run's held inputs. If the commit fails, the worker's next strict commit
 // asks for it again.
-func (d *dispatcher) releaseInputs(number uint64) {
+func (d *dispatcher) releaseInputs(number uint64, then func()) {
 	release := waits.Finding{Number: number}
-	d.node.Enqueue(ops.Looked, release.Encode(), func(*event.Error) {})
+	d.node.Enqueue(ops.Looked, release.Encode(), func(*event.Error) { then() })
 }
+
+// holdsMail reports whether a signal or an update is among a run's held inputs.
+func holdsMail(v *core.View, number uint64) (bool, error) {
+	held, err := rows.HeldEntriesOf(v, number)
+	return slices.ContainsFunc(held, isMail), err
+}
+
+func isMail(e run.Entry) bool { return e.Kind == run.KindSignal || e.Kind == run.KindUpdate }
 
 // propose commits the results of a search for past events that runs wait for, and reports whether all
 // commits succeeded.

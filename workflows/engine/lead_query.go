@@ -141,7 +141,7 @@ func heldForQuery(v *core.View, r *rows.Run) ([]run.Entry, error) {
 	}
 	held, err := rows.HeldEntriesOf(v, r.Number)
 	for i, e := range slices.Backward(held) {
-		if e.Kind == run.KindSignal || e.Kind == run.KindUpdate {
+		if isMail(e) {
 			return held[:i+1], err
 		}
 	}

@@ -170,10 +170,11 @@ func (s *Session) Advanced(a run.Advanced) {
 
 // Ask sends the worker a run's pending inputs, such as signals. They include every input that the cluster had
 // acknowledged when Ask was called.
-func (s *Session) Ask(number uint64) {
-	d := s.dispatcher
+func (s *Session) Ask(number uint64) { s.dispatcher.queueAsk(ask{session: s, number: number}) }
+
+func (d *dispatcher) queueAsk(a ask) {
 	d.node.WhenApplied(func() {
-		d.inbox.Add(func() { d.asks = append(d.asks, ask{s, number}) })
+		d.inbox.Add(func() { d.asks = append(d.asks, a) })
 	})
 }
 

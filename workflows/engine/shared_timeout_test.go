@@ -95,8 +95,6 @@ func TestWaitsThatShareATimerGetAllEarlierEvents(t *testing.T) {
 		"later event":           {feature.Newest, "a b ring c", "a b timer c"},
 		"no event in time":      {feature.Newest, "ring a b", "timer a"},
 		"signals":               {feature.Newest, "a signal b ring signal", "a signal b timer signal"},
-		"later cancel":          {feature.Newest, "a b ring cancel", "a b timer cancel"},
-		"timeout of the run":    {feature.Newest, "a b ring hour", "a b timer cancel"},
 		"new leader":            {feature.Newest, "a b ring elect c", "a b timer c"},
 		"wait before upgrade":   {feature.Floor, "upgrade a b ring", "a b timer"},
 		"entries of old levels": {feature.Floor, "a b ring", "a timer b"},
@@ -105,6 +103,33 @@ func TestWaitsThatShareATimerGetAllEarlierEvents(t *testing.T) {
 			t.Parallel()
 			equal(t, "inputs", setupOutage(t, test.level, test.acts).workOff(t, true), test.want)
 		})
+	}
+}
+
+// A worker begins no step for an event if it gets a cancel together with that event.
+func TestACancelIsNeverHeld(t *testing.T) {
+	t.Parallel()
+	for _, acts := range []string{"a ring cancel", "a ring hour"} {
+		equal(t, acts, namesOf(setupOutage(t, feature.Newest, acts).pending(t)), "a timer cancel")
+	}
+}
+
+func TestAStepsResultDoesNotOvertakeAHeldSignal(t *testing.T) {
+	t.Parallel()
+	o := setupOutage(t, feature.Newest, "a ring signal")
+	strict := o.advance("o-1", entryRecord(1))
+	strict.Strict = true
+	equal(t, "a strict commit", o.Code(advanceRunOp(strict)), "check_failed")
+	o.settle()
+	equal(t, "inputs after the refusal", namesOf(o.pending(t)), "a timer signal")
+
+	o = setupOutage(t, feature.Newest, "a ring signal")
+	worker := o.join("worker", 1)
+	o.told(worker)
+	worker.Ask(o.run("o-1").Number)
+	o.settle()
+	if told := o.told(worker); !strings.Contains(told, "signal.received], all of") {
+		t.Errorf("the worker that asks is told %q", told)
 	}
 }
 

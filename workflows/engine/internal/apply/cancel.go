@@ -31,6 +31,9 @@ func (x *execution) cancelAs(actor string, r *rows.Run, reason []byte) error {
 		return nil
 	}
 	r.Set(rows.FlagCanceling, true)
+	if err := rows.ReleaseAll(x.tx, r); err != nil { // otherwise an earlier event would begin a step after the cancel
+		return err
+	}
 	rows.DeliverFrom(x.tx, actor, r, run.KindCancelRequested, history.NoteData(reason, nil))
 	return keepActor(x.tx, r, canceledBy, actor)
 }

@@ -33,7 +33,7 @@ func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 		came = r.Came // Ignore inputs that this commit itself has caused, such as a child's end.
 	}
 	if (came > r.Read || r.Marked(rows.MarkHolding)) && !c.Insist {
-		noteRefusedEnd(x.tx, r)
+		noteUnseen(x.tx, r)
 		return event.Errorf(event.CodeCheckFailed, "run %s has %d entries that it has not consumed", r.Name(), r.Last-r.Read)
 	}
 	failed := c.Status == rows.StatusFailed || c.Status == rows.StatusCanceled

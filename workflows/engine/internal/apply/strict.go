@@ -1,8 +1,6 @@
 package apply
 
 import (
-	"slices"
-
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/run"
@@ -24,7 +22,7 @@ import (
 // Even without o.Strict, it refuses the result of a step that a person has completed in the meantime.
 func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	next := o.FirstUnconsumed(r)
-	seesHeld := r.Marked(rows.MarkHolding) && slices.ContainsFunc(o.Records, func(r runop.Record) bool { return r.Do == runop.DoEnd })
+	seesHeld := r.Marked(rows.MarkHolding) && o.Strict
 	if next > r.Last && !seesHeld || !o.Strict && !r.Marked(rows.MarkRepaired) {
 		return nil
 	}
@@ -46,19 +44,17 @@ func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 			return event.Errorf(event.CodeOverloaded, "run %s has another result of step %s, which its code has not seen", r.Name(), jsonread.Member(e.Data, "name").Text())
 		case !o.Strict:
 		case kind == run.KindSignal, kind == run.KindUpdate, kind == run.KindCancelRequested, kind == run.KindStepResolved:
-			if seesHeld {
-				noteRefusedEnd(tx, r)
-			}
+			noteUnseen(tx, r)
 			return event.Errorf(event.CodeCheckFailed, "run %s has a %s that its code has not seen", r.Name(), kind)
 		}
 	}
 	return it.Err()
 }
 
-// noteRefusedEnd asks the leader to release the held inputs of a run that must see its inputs before it ends.
-func noteRefusedEnd(tx *core.Tx, r *rows.Run) {
+// noteUnseen asks the leader to release the held inputs of a run that must see its inputs before its end or a step's result.
+func noteUnseen(tx *core.Tx, r *rows.Run) {
 	if r.Marked(rows.MarkHolding) {
-		tx.NoteRefusal(note.Ending{Number: r.Number})
+		tx.NoteRefusal(note.Unseen{Number: r.Number})
 	}
 }
 

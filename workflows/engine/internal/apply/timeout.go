@@ -80,6 +80,9 @@ func (x *execution) timeOut(r *rows.Run) error {
 		// FlagCanceling stays as it is, because repairs read it as a decision of a person or a parent.
 		r.Marks |= rows.MarkOverdue
 		d.OverdueSince = rows.Now(x.tx)
+		if err := rows.ReleaseAll(x.tx, r); err != nil { // as for a cancel
+			return err
+		}
 		var data jsonwrite.Object
 		rows.Deliver(x.tx, r, run.KindCancelRequested, data.String("reason", history.TookTooLong).JSON("timed_out", []byte("true")).Done())
 	}

@@ -53,9 +53,9 @@ type End struct{ Number, Next uint64 }
 // Look says that a run waits for an event that may already be in the journal, so the leader must search for it.
 type Look struct{}
 
-// Ending says that a run could not end, because its code has not seen a held input. The refused commit changes nothing, so
+// Unseen says that a run's commit was refused, because its code has not seen a held input. The refused commit changes nothing, so
 // the leader must release these inputs.
-type Ending struct{ Number uint64 }
+type Unseen struct{ Number uint64 }
 
 // Step reports on the retries of a step. Again is true if an attempt has failed and another attempt follows.
 type Step struct {

@@ -27,7 +27,7 @@ import (
 // Finding is the result of the leader's search of the journal for an event that a run waits for. Data holds the
 // matching event, or Failed holds the wait's error. If both are empty, no event matches up to the position Through.
 //
-// A Finding with only a Number says that the run wants to end, and releases its held inputs; see note.Ending.
+// A Finding with only a Number releases the run's held inputs; see note.Unseen.
 type Finding struct {
 	Number, Seq  uint64 // the waiting run, and the wait's sequence number
 	Through      uint64
