@@ -152,6 +152,27 @@ func TestAnErasureCancelsAbandonedChildrenAndUnrelatedNewRuns(t *testing.T) {
 	}
 }
 
+func TestAnErasureCancelsANewRunThatReusesAnID(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	inbox := workflows.Define("inbox", 1, func(ctx workflows.Context, _ string) (string, error) { return "", workflows.Sleep(ctx, time.Hour) })
+	stop := g.workAs(access.Admin, inbox)
+	owner := g.admin.Owner("customer/c-3")
+	g.startFlow(inbox, owner.Name+"/reused", "")
+	g.fine(g.admin.TerminateRun(g.ctx, client.RunID{ID: owner.Name + "/reused"}, ""))
+	g.startFlow(inbox, owner.Name+"/open", "")
+	g.shows("true", func() (string, error) {
+		r, err := g.admin.Run(g.ctx, client.RunID{ID: owner.Name + "/open"}, client.Linearizable)
+		return strconv.FormatBool(r.Events > 1), err
+	})
+	stop() // so the erasure waits for the open run
+	must[client.OwnerErasure](t)(owner.StartErasure(g.ctx, client.CancelOpenRuns))
+	g.startFlow(inbox, owner.Name+"/reused", "")
+	g.workAs(access.Admin, inbox)
+	must[client.OwnerErasure](t)(owner.WaitErased(g.ctx, nil))
+}
+
 func TestAFailedCompensationBlocksAnErasure(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

@@ -48,6 +48,7 @@ type Found struct {
 	runs        []engine.Run        // oldest first, so parents come before their children
 	deleted     []engine.Run        // the deleted runs outside the prefix that have left a history, oldest first
 	descendants []engine.Run        // all that are found by their starts, deleted or not, oldest first
+	origins     map[uint64]uint64   // of the open runs, by their numbers; see engine.OriginOf
 	unresolved  []engine.Unresolved // of the runs that have ended
 	schedules   []string
 	delayed     []eventID
@@ -139,13 +140,22 @@ func (f *Found) findRuns(v *core.View) (err error) {
 	if len(descendants) > 0 {
 		f.runs, err = engine.Family(v, f.scope.owns, sortedSet(origins))
 	}
+	if err != nil {
+		return err
+	}
 	exists := map[uint64]bool{}
+	f.origins = map[uint64]uint64{}
 	for _, r := range f.runs {
 		f.histories[r.ID] = true
 		exists[r.Number] = true
 		f.Counts.Runs++
 		if !r.Run.Ended {
 			f.Counts.OpenRuns++
+			lineage, err := engine.LineageOf(v, r.Number)
+			if err != nil {
+				return err
+			}
+			f.origins[r.Number] = engine.OriginOf(r, lineage)
 		}
 	}
 	f.descendants = descendants
@@ -153,7 +163,7 @@ func (f *Found) findRuns(v *core.View) (err error) {
 	for _, r := range f.deleted {
 		f.histories[r.ID] = true
 	}
-	return err
+	return nil
 }
 
 func (f *Found) findUnresolved(v *core.View) error {

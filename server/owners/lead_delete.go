@@ -85,7 +85,7 @@ func (d deleter) deleteSources(ctx context.Context) error {
 
 // endRuns cancels or terminates the open runs. It skips the runs in the given set, and adds the others to it.
 func (d deleter) endRuns(ctx context.Context, e *Erasure, asked map[uint64]bool) error {
-	op, runs := uint32(ops.CancelRun), runsToCancel(d.found.runs, e.LastRun)
+	op, runs := uint32(ops.CancelRun), d.found.runsToCancel(e.LastRun)
 	if e.OpenRuns == terminateRuns {
 		op, runs, asked = ops.TerminateRun, slices.Clone(d.found.runs), map[uint64]bool{}
 	}
@@ -101,17 +101,18 @@ func (d deleter) endRuns(ctx context.Context, e *Erasure, asked map[uint64]bool)
 
 // runsToCancel leaves out the runs that may be cleaning up. A child is left to its open parent. A run that has begun after
 // the run with the number last is left alone if it has the correlation of an earlier run. That is so if a compensation
-// has started it, or if a person has retried a failed run.
-func runsToCancel(runs []engine.Run, last uint64) []engine.Run {
+// has started it, or if a person has retried a failed run. An unrelated run has that correlation only because it reuses an id.
+func (f *Found) runsToCancel(last uint64) []engine.Run {
 	isOpen, isEarlier := map[uint64]bool{}, map[string]bool{}
-	for _, r := range runs {
+	for _, r := range f.runs {
 		isOpen[r.Number] = !r.Run.Ended
 		if r.First <= last {
 			isEarlier[r.Correlation] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(runs), func(r engine.Run) bool {
-		return isOpen[r.Parent] || r.First > last && isEarlier[r.Correlation]
+	return slices.DeleteFunc(slices.Clone(f.runs), func(r engine.Run) bool {
+		isUnrelated := r.Correlation == r.ID && f.origins[r.Number] > last
+		return isOpen[r.Parent] || r.First > last && isEarlier[r.Correlation] && !isUnrelated
 	})
 }
 
