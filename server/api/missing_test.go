@@ -7,10 +7,10 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/server/api/internal/auth"
+	"github.com/edri-io/edri/server/api/internal/backend"
 	"github.com/edri-io/edri/server/api/internal/reading"
 )
 
@@ -40,33 +40,25 @@ func TestAReadIsWarnedOnceOfEachPurgeAheadOfIt(t *testing.T) {
 	}
 }
 
-// revokedRights give no permission to anybody.
-type revokedRights struct{ Rights }
-
-func (revokedRights) GrantsOf(string) (consensus.Grants, uint64) { return auth.NoGrants{}, 0 }
-
-func TestAReadIsWarnedOfEventsThatARevocationHides(t *testing.T) {
+func TestAReadIsDeniedAfterARevocationBetweenItsBatches(t *testing.T) {
 	t.Parallel()
-	f := serve(t, Config{})
+	f, rights := guarded(t)
 	f.fill(100)
-	allowed, revoked := auth.Caller{}, auth.Caller{Rights: revokedRights{}}
-	for name, test := range map[string]struct {
-		first        auth.Caller
-		tail, warned bool
-	}{"revoked": {allowed, false, true}, "never allowed": {revoked, false, false}, "tail": {allowed, true, false}} {
-		s, err := reading.NewScan(f.node, &edriv1.ReadRequest{StreamPrefix: "s"}, test.tail)
-		if err != nil {
-			t.Fatal(err)
-		}
-		s.Most = 10
-		for i, reader := range []auth.Caller{test.first, revoked, allowed} {
-			s.Reader = reader
-			_, _, err := s.Batch(func(*log.Record) (int, error) { return 0, nil })
-			warning := wire.ResponseWarning(s.AppendProgress(nil))
-			if err != nil || (warning != "") != (test.warned && i == 1) {
-				t.Errorf("%s, batch %d: got the warning %q and %v", name, i, warning, err)
-			}
-		}
+	rights.mayRead("ann", "s*")
+	service := &backend.Service{Config: backend.Config{Node: f.node}}
+	request := &edriv1.ReadRequest{StreamPrefix: "s", Consistency: edriv1.Consistency_CONSISTENCY_STALE}
+	s, err := reading.BeginScan(testContext(t), service, auth.Caller{Principal: "ann", Rights: rights}, request, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Most = 10
+	skip := func(*log.Record) (int, error) { return 0, nil }
+	if _, _, err := s.Batch(skip); err != nil {
+		t.Fatal(err)
+	}
+	rights.mayRead("ann", "other")
+	if _, _, err := s.Batch(skip); event.CodeOf(err) != event.CodeDenied {
+		t.Errorf("the batch after the revocation gives %v", err)
 	}
 }
 
