@@ -73,9 +73,15 @@ func TestRunsWithOneIDShowEachTeamOnlyItsOwnEvents(t *testing.T) {
 	history, output := client.Query{Stream: "run/shared"}, client.Query{Stream: "output/shared"}
 	g.role("starter", "start,signal,define workflows *")
 	g.role("all", "read workflows *")
-	for as, want := range map[string]string{"red": "red", "blue": "blue", "starter": "", "all": "red blue"} {
+	for as, want := range map[string]string{"red": "red", "blue": "blue", "all": "red blue"} {
 		for _, q := range []client.Query{history, output, {}} {
 			g.wantSecrets(as, q, want)
+		}
+	}
+	g.wantSecrets("starter", client.Query{}, "")
+	for _, stream := range []string{history.Stream, output.Stream} {
+		if got, answer := g.send(g.ctx, "starter", http.MethodGet, "/v1/events?stream="+stream, "", nil); got != http.StatusForbidden {
+			t.Errorf("a caller who may read no workflow reads %s: %d %s", stream, got, answer)
 		}
 	}
 	g.wantSecrets("red-worker", history, "red")
