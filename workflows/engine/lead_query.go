@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
@@ -48,6 +47,9 @@ func (e *Engine) Query(ctx context.Context, id string, number uint64, name strin
 		return nil, nil, err
 	}
 	t, through := rows.Target{ID: []byte(id), Number: number}, uint64(math.MaxUint64)
+	if err := d.awaitHeldMail(ctx, t); err != nil {
+		return nil, nil, err
+	}
 	for {
 		q, err := d.ask(t, name, input, through)
 		if err != nil {
@@ -115,18 +117,9 @@ func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint6
 	if err != nil {
 		return nil, err
 	}
-	held, err := heldForQuery(v, r)
-	if err != nil {
-		return nil, err
-	}
-	last := r.Last
-	if len(held) > 0 {
-		entries = append(entries, held...)
-		last = held[len(held)-1].Number
-	}
 	entries = firstEntries(slices.DeleteFunc(entries, func(e run.Entry) bool { return e.Number > through }))
 	d.asked++
-	q := &query{id: d.asked, run: r.Number, advance: r.Advance, through: min(through, last), session: s, done: make(chan answer, 1)}
+	q := &query{id: d.asked, run: r.Number, advance: r.Advance, through: min(through, r.Last), session: s, done: make(chan answer, 1)}
 	d.queries[d.asked] = q
 	state := stateOf(r)
 	state.Feature = v.Feature
@@ -134,18 +127,24 @@ func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint6
 	return q, nil
 }
 
-// heldForQuery returns a run's held inputs up to the last signal or update, which the query's caller may have sent.
-func heldForQuery(v *core.View, r *rows.Run) ([]run.Entry, error) {
-	if !r.Marked(rows.MarkHolding) {
-		return nil, nil
-	}
-	held, err := rows.HeldEntriesOf(v, r.Number)
-	for i, e := range slices.Backward(held) {
-		if isMail(e) {
-			return held[:i+1], err
+// awaitHeldMail waits until a run has no held signal or update. The query's caller may have sent it, and the answer must
+// not show it before the events that the run has yet to get.
+func (d *dispatcher) awaitHeldMail(ctx context.Context, t rows.Target) error {
+	for {
+		v := d.node.View()
+		r, err := rows.FindRun(v, t)
+		held := false
+		if err == nil {
+			held, err = holdsMail(v, r.Number)
+		}
+		v.Close()
+		if !held || err != nil {
+			return err
+		}
+		if err := d.awaitAdvance(ctx, t, r.Advance); err != nil {
+			return err
 		}
 	}
-	return nil, err
 }
 
 // maxQueryEntryBytes limits the size of a run's unread inputs, such as signals, that are sent with a query. Workers do

@@ -1,7 +1,7 @@
 package engine
 
 import (
-	"math"
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -212,14 +212,15 @@ func TestAHeldSignalOfAStartPassesToTheNextRun(t *testing.T) {
 	equal(t, "whether a new run has begun", o.run("o-1").Number > first, true)
 }
 
-func TestAQuerySeesAHeldSignal(t *testing.T) {
+func TestAQueryWaitsForAHeldSignal(t *testing.T) {
 	t.Parallel()
-	for acts, want := range map[string]string{"a ring": "a", "a ring signal": "a timer signal"} {
-		o := setupOutage(t, feature.Newest, acts)
-		worker := o.join("worker", 0)
-		_, err := o.d.ask(rows.Target{ID: []byte("o-1")}, "q", nil, math.MaxUint64)
-		equal(t, "error", err, nil)
-		messages, _ := worker.Take(nil)
-		equal(t, "inputs", namesOf(messages[len(messages)-1].Query.Entries), want)
-	}
+	ended, end := context.WithCancel(t.Context())
+	end() // so a query that would wait fails at once
+	o := setupOutage(t, feature.Newest, "a b ring")
+	target := rows.Target{ID: []byte("o-1")}
+	equal(t, "without a signal", o.d.awaitHeldMail(ended, target), nil)
+	o.act("signal")
+	equal(t, "with a held signal", o.d.awaitHeldMail(ended, target), context.Canceled)
+	equal(t, "inputs", o.workOff(t, true), "a b timer signal")
+	equal(t, "after the run has caught up", o.d.awaitHeldMail(ended, target), nil)
 }
