@@ -27,6 +27,9 @@ const (
 // cursorSeparator is not in the alphabet of a journal's cursor.
 const cursorSeparator = "."
 
+// RightsMark begins the last part of a cursor, which follows the findings and lists the reader's permissions.
+const RightsMark = cursorSeparator + "~"
+
 // Append appends the findings as groups of four uvarints:
 //
 //	events, unseen, flags, told | for each count: field, doubt, events, example
@@ -99,6 +102,7 @@ func (w *Where) FindingsAt(cursor string) (Findings, error) {
 	if cursor == "" {
 		return w.NewFindings(), nil
 	}
+	cursor, _, _ = strings.Cut(cursor, RightsMark)
 	_, text, extended := strings.Cut(cursor, cursorSeparator)
 	if !extended {
 		return Findings{rough: w != nil && len(w.needle) > 0}, nil
