@@ -72,6 +72,7 @@ type known struct {
 	revoked  map[Key]bool
 	sessions map[Key]string    // the secrets, by id
 	meters   map[string]*Meter // of the roles that have a limit
+	former   []formerRole      // the oldest first
 
 	// rights are those of each principal that has roles, and of anonymous; nil: to be made of the above.
 	rights map[string]*Rights
@@ -116,7 +117,10 @@ func (a *Access) opened(v *core.View) error {
 			next.meters = with(next.meters, r.Name, newMeter(r.Name, r.Limit), true)
 		}
 	}
-	if next.bindings, err = readBindings(v); err != nil {
+	if next.bindings, err = bindingsIn(viewKind(v, kindBinding)); err != nil {
+		return err
+	}
+	if next.former, err = readFormerRoles(v); err != nil {
 		return err
 	}
 	tokens, err := Tokens(v)

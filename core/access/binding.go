@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/store"
 )
 
 // Principals that every cluster has.
@@ -81,21 +82,18 @@ func decodeBind(b []byte) (o bindOp, err error) {
 // bind executes operation 91.
 func bind(tx *core.Tx, o bindOp) ([]byte, error) {
 	at := kindBinding.key(o.principal)
-	row, err := tx.Get(at)
+	roles, hasRow, err := getBinding(tx, o.principal)
 	if err != nil {
 		return nil, err
-	}
-	roles := firstBindings(o.principal)
-	if row != nil {
-		if roles, err = parseBinding(row); err != nil {
-			return nil, err
-		}
 	}
 	i, bound := slices.BinarySearch(roles, o.role)
 	switch {
 	case o.unbind && !bound:
 		return nil, event.Errorf(event.CodeNotFound, "%s does not have role %q", o.principal, o.role)
 	case o.unbind:
+		if err := retireRole(tx, o.role, func(principal string) bool { return principal == o.principal }); err != nil {
+			return nil, err
+		}
 		roles = slices.Delete(slices.Clone(roles), i, i+1)
 		tx.Forbid(core.Rights)
 	case bound:
@@ -109,8 +107,8 @@ func bind(tx *core.Tx, o bindOp) ([]byte, error) {
 	}
 	switch {
 	case !slices.Equal(roles, firstBindings(o.principal)):
-		err = put(tx, at, row == nil, appendBinding(nil, roles))
-	case row != nil:
+		err = put(tx, at, !hasRow, appendBinding(nil, roles))
+	case hasRow:
 		err = remove(tx, at)
 	}
 	if err != nil {
@@ -120,9 +118,19 @@ func bind(tx *core.Tx, o bindOp) ([]byte, error) {
 	return nil, auditBinding(tx, o)
 }
 
+// getBinding returns the roles that are bound to a principal.
+func getBinding(tx *core.Tx, principal string) (roles []string, hasRow bool, err error) {
+	row, err := tx.Get(kindBinding.key(principal))
+	if err != nil || row == nil {
+		return firstBindings(principal), false, err
+	}
+	roles, err = parseBinding(row)
+	return roles, true, err
+}
+
 // Bindings lists the principals that have roles, in the order of their names.
 func Bindings(v *core.View) (list []Binding, err error) {
-	roles, err := readBindings(v)
+	roles, err := bindingsIn(viewKind(v, kindBinding))
 	for principal, names := range roles {
 		if len(names) > 0 {
 			list = append(list, Binding{principal, names})
@@ -132,10 +140,10 @@ func Bindings(v *core.View) (list []Binding, err error) {
 	return list, err
 }
 
-// readBindings returns the roles of all principals, with those that hold without a row.
-func readBindings(v *core.View) (map[string][]string, error) {
+// bindingsIn returns the roles of all principals, with those that hold without a row.
+func bindingsIn(rows *store.Iterator) (map[string][]string, error) {
 	roles := map[string][]string{Anonymous: firstBindings(Anonymous), FirstUser: firstBindings(FirstUser)}
-	err := rowsOf(v, kindBinding, func(key, row []byte) (err error) {
+	err := rowsIn(rows, func(key, row []byte) (err error) {
 		roles[string(key)], err = parseBinding(row)
 		return err
 	})

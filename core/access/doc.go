@@ -21,6 +21,7 @@
 //	'n' kind                 uvarint number of rows of that kind
 //	'r' name                 role; the ready-made ones have none
 //	'b' principal            its roles; without a row firstBindings hold
+//	'f' number               a role as some principals had it before a change; see Access.FormerRights
 //	'p' principal            a user of single sign-on: name, groups and lock
 //	's' id                   a session of the console: its secret and principal
 //	't' SHA-256 of a token   name, and when it was made and ends

@@ -77,13 +77,13 @@ func putPerson(tx *core.Tx, old, p Person) error {
 			next.rights = nil
 		}
 	})
-	return nil
+	return retireGroups(tx, old, p)
 }
 
 // forgetOldestLogin makes room for one person. It never forgets a lock.
 func forgetOldestLogin(tx *core.Tx) error {
 	var oldest Person
-	err := rowsIn(tx.Scan([]byte{byte(kindPerson)}, []byte{byte(kindPerson) + 1}, false), func(_, row []byte) error {
+	err := rowsIn(scanKind(tx, kindPerson), func(_, row []byte) error {
 		p, err := parsePerson(row)
 		if !p.Locked && (oldest.Principal == "" || p.Issued < oldest.Issued) {
 			oldest = p
@@ -91,6 +91,9 @@ func forgetOldestLogin(tx *core.Tx) error {
 		return err
 	})
 	if err != nil || oldest.Principal == "" {
+		return err
+	}
+	if err := retireGroups(tx, oldest, Person{}); err != nil {
 		return err
 	}
 	if len(oldest.Groups) > 0 {

@@ -84,7 +84,13 @@ func setRole(tx *core.Tx, o roleOp) ([]byte, error) {
 		}
 		err = remove(tx, at)
 	default:
-		err = put(tx, at, row == nil, append([]byte{rowVersion}, o.grants...))
+		next := append([]byte{rowVersion}, o.grants...)
+		if (row != nil || ready) && !slices.Equal(row, next) {
+			if err := retireRole(tx, o.name, func(string) bool { return true }); err != nil {
+				return nil, err
+			}
+		}
+		err = put(tx, at, row == nil, next)
 	}
 	if err != nil {
 		return nil, err
@@ -111,7 +117,7 @@ func setRole(tx *core.Tx, o roleOp) ([]byte, error) {
 // checkUnbound refuses to delete a role that a principal has: one that is made again under the name
 // would be his at once.
 func checkUnbound(tx *core.Tx, role string) error {
-	return rowsIn(tx.Scan([]byte{byte(kindBinding)}, []byte{byte(kindBinding) + 1}, false), func(key, row []byte) error {
+	return rowsIn(scanKind(tx, kindBinding), func(key, row []byte) error {
 		roles, err := parseBinding(row)
 		if err == nil && slices.Contains(roles, role) {
 			return event.Errorf(event.CodeInvalid, "%s has role %q: unbind it first", key, role)

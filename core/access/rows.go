@@ -23,6 +23,7 @@ const (
 	kindRevoked kind = 'x'
 	kindPerson  kind = 'p'
 	kindSession kind = 's'
+	kindFormer  kind = 'f'
 )
 
 // limits says how many rows of a kind there may be.
@@ -87,7 +88,15 @@ func count(tx *core.Tx, k kind, add int) error {
 // rowsOf calls f for each row of a kind in the order of their keys, which it is given without
 // the kind.
 func rowsOf(v *core.View, k kind, f func(key, row []byte) error) error {
-	return rowsIn(v.Scan(machineName, []byte{byte(k)}, []byte{byte(k) + 1}, false), f)
+	return rowsIn(viewKind(v, k), f)
+}
+
+func viewKind(v *core.View, k kind) *store.Iterator {
+	return v.Scan(machineName, []byte{byte(k)}, []byte{byte(k) + 1}, false)
+}
+
+func scanKind(tx *core.Tx, k kind) *store.Iterator {
+	return tx.Scan([]byte{byte(k)}, []byte{byte(k) + 1}, false)
 }
 
 func rowsIn(it *store.Iterator, f func(key, row []byte) error) error {

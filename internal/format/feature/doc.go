@@ -301,6 +301,8 @@ const (
 	ConsoleSessions = 8
 	// RightsInSearchCursors lists the reader's permissions in the cursor of a read with a where. Older nodes refuse that.
 	RightsInSearchCursors = 8
+	// FormerRoles remembers a role that is changed or taken away, so that a read that resumes can tell what it would miss.
+	FormerRoles = 8
 	// PurgeBlocks stores the positions of purged single events as bitmaps.
 	PurgeBlocks = 8
 	// RunsTakeData makes a deleted run leave a row by which the leader purges its history, output and requests. It adds
