@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"math"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -80,6 +82,14 @@ func (r *rights) GrantsOf(principal string) (consensus.Grants, uint64) {
 		return r.OfRole(access.Worker)
 	}
 	return r.Of(principal)
+}
+
+// FormerRights is access.Access.FormerRights. The role of a node never changes.
+func (r *rights) FormerRights(principal string, after event.Position) iter.Seq2[event.Position, *access.Rights] {
+	if strings.HasPrefix(principal, "node/") {
+		after = math.MaxUint64
+	}
+	return r.Access.FormerRights(principal, after)
 }
 
 // Outdated implements api.Rights.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/readrights"
 )
 
 // Usage says which events take the space of the history.
@@ -49,7 +50,7 @@ func MeasureUsage(ctx context.Context, c *client.Client, first, last event.Posit
 	var encoded []byte
 	for _, from := range sampleOf(first, last) {
 		looked += min(last, from+sampledRange-1) - from + 1
-		for e, err := range c.Read(ctx, client.Query{From: from, To: min(last, from+sampledRange-1), Consistency: client.AllowStale}) {
+		for e, err := range c.Read(readrights.WithNone(ctx), client.Query{From: from, To: min(last, from+sampledRange-1), Consistency: client.AllowStale}) {
 			if event.CodeOf(err) == event.CodeCompacted {
 				break // retention has passed it
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/readrights"
 )
 
 const (
@@ -71,7 +72,7 @@ func (h *Hub) tail() error {
 	if len(sources) > 0 && !slices.Contains(sources, "") {
 		q.StreamPrefixes = client.PrefixesOf(sources...)
 	}
-	r := h.cfg.Client.OpenTail(ctx, q)
+	r := h.cfg.Client.OpenTail(readrights.WithNone(ctx), q)
 	defer r.Close()
 	r.OnProgress(func(at event.Position) { h.take(number, at, nil) })
 	for r.Next() {

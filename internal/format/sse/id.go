@@ -37,31 +37,42 @@ func ParseID(s string) (ID, error) {
 
 func (id ID) isKnown() bool { return !id.Epoch.IsZero() }
 
-// SearchID is an ID in a stream whose filter may have relative times.
+// SearchID is an ID in a stream whose filter may have relative times, and whose reader may have lost a permission.
 type SearchID struct {
 	ID ID
 	// Began is the time from which these times count, in nanoseconds since 1970. Unless it is 0, it follows
 	// the ID after a tilde.
 	Began int64
+	// Accepted is the position up to which the stream does without the permissions that its reader has lost. Unless it
+	// is 0, it comes last, after an underscore.
+	Accepted event.Position
 }
 
 // ParseSearchID is ParseID for a SearchID.
 func ParseSearchID(s string) (SearchID, error) {
-	place, suffix, _ := strings.Cut(s, "~")
+	rest, suffix, _ := strings.Cut(s, "_")
+	accepted, err := strconv.ParseUint(suffix, 10, 64)
+	if err != nil || accepted == 0 {
+		rest, accepted = s, 0
+	}
+	place, suffix, _ := strings.Cut(rest, "~")
 	began, err := strconv.ParseInt(suffix, 10, 64)
 	if err != nil || began <= 0 {
-		place, began = s, 0
+		place, began = rest, 0
 	}
 	id, err := ParseID(place)
-	return SearchID{id, began}, err
+	return SearchID{id, began, event.Position(accepted)}, err
 }
 
 func (id SearchID) append(b []byte) []byte {
 	b = id.ID.append(b)
-	if id.Began == 0 {
-		return b
+	if id.Began != 0 {
+		b = strconv.AppendInt(append(b, '~'), id.Began, 10)
 	}
-	return strconv.AppendInt(append(b, '~'), id.Began, 10)
+	if id.Accepted != 0 {
+		b = strconv.AppendUint(append(b, '_'), uint64(id.Accepted), 10)
+	}
+	return b
 }
 
 func (id SearchID) isKnown() bool { return id.ID.isKnown() }

@@ -105,7 +105,7 @@ func (r *run) warnOfOwnStreams(ctx context.Context, from event.Position) error {
 		return nil
 	}
 	for _, prefix := range []string{event.KeyStreamPrefix, event.RunStreamPrefix, "edri/"} {
-		reader := r.client.OpenRead(ctx, client.Query{StreamPrefix: prefix, From: from, To: from, Consistency: client.AllowStale, MinPosition: r.looked, Epoch: r.epoch})
+		reader := r.client.OpenRead(readrights.WithNone(ctx), client.Query{StreamPrefix: prefix, From: from, To: from, Consistency: client.AllowStale, MinPosition: r.looked, Epoch: r.epoch})
 		warned := false
 		reader.OnWarning(func(string) { warned = true })
 		for reader.Next() {

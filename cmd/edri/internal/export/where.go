@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/readrights"
 )
 
 // search is the where of a run.
@@ -28,7 +29,7 @@ func (r *run) checkWhere(ctx context.Context) error {
 	}
 	q := r.Query
 	q.Consistency = client.Linearizable
-	reader := r.client.OpenRead(ctx, q)
+	reader := r.client.OpenRead(readrights.WithNone(ctx), q)
 	defer reader.Close()
 	reader.OnWarning(func(string) {})
 	reader.OnWhereWarnings(func([]string) {})

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/format/readrights"
 )
 
 // maxConflictDistance is the distance in positions up to which two conflicting events share one read.
@@ -31,7 +32,7 @@ func (sd *sender) acceptSpellings(ctx context.Context, lines []line, results []c
 		for n < len(left) && left[n]-left[n-1] <= maxConflictDistance {
 			n++
 		}
-		r := sd.openRead(ctx, client.Query{From: left[0], To: left[n-1], Consistency: client.AllowStale, MinPosition: left[n-1]})
+		r := sd.openRead(readrights.WithNone(ctx), client.Query{From: left[0], To: left[n-1], Consistency: client.AllowStale, MinPosition: left[n-1]})
 		r.OnWarning(func(string) {}) // A conflict with a deleted or hidden event remains a conflict.
 		for r.Next() {
 			stored := r.Event()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/readrights"
 )
 
 // history finds the events of an input that the cluster has and that its deduplication
@@ -173,7 +174,7 @@ func (h *history) cover(ctx context.Context, source string) error {
 // read adds the selected events to the known ones. It passes over those that retention has deleted meanwhile.
 func (h *history) read(ctx context.Context, q client.Query) error {
 	q.MinPosition = q.To
-	for f, err := range h.cluster.Fingerprints(ctx, q) {
+	for f, err := range h.cluster.Fingerprints(readrights.WithNone(ctx), q) {
 		if event.CodeOf(err) == event.CodeCompacted && event.AsError(err).First > q.From {
 			q.From = event.AsError(err).First
 			if q.From > q.To {

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/eventrow"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/jsonwalk"
+	"github.com/edri-io/edri/internal/format/readrights"
 )
 
 // maxDepth is the deepest nesting of JSON that SQLite reads.
@@ -141,7 +142,7 @@ func (s *statement) nameEvent(ctx context.Context, err error) error {
 		return err
 	}
 	for _, q := range s.queries {
-		r := s.db.client.OpenRead(ctx, q)
+		r := s.db.client.OpenRead(readrights.WithNone(ctx), q)
 		r.OnWarning(func(string) {})
 		r.OnWhereWarnings(func([]string) {})
 		for r.Next() { // after a failed read, the mistake stays as it is

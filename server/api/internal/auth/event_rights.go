@@ -2,6 +2,7 @@ package auth
 
 import (
 	"cmp"
+	"iter"
 	"net/http"
 	"net/url"
 
@@ -31,6 +32,19 @@ func (c Caller) EventRights() (e EventRights) {
 	}
 	e.listed, _ = grants.(*access.Rights)
 	return e
+}
+
+// remembering are Rights that know what a principal could do earlier.
+type remembering interface {
+	FormerRights(principal string, after event.Position) iter.Seq2[event.Position, *access.Rights]
+}
+
+// FormerRights is access.Access.FormerRights. It yields nothing for a caller who may do everything.
+func (c Caller) FormerRights(after event.Position) iter.Seq2[event.Position, *access.Rights] {
+	if past, ok := c.Rights.(remembering); ok && c.Grants() != nil {
+		return past.FormerRights(c.Principal, after)
+	}
+	return func(func(event.Position, *access.Rights) bool) {}
 }
 
 // Same reports whether the rights are certainly those of an earlier call of Caller.EventRights.

@@ -31,7 +31,7 @@ func (s *Routes) writeEventStream(w http.ResponseWriter, r *http.Request, reques
 		return err
 	}
 	at := func(p event.Position) sse.SearchID {
-		return sse.SearchID{ID: sse.ID{Epoch: scan.Epoch, Position: p}, Began: scan.Began()}
+		return sse.SearchID{ID: sse.ID{Epoch: scan.Epoch, Position: p}, Accepted: scan.AcceptedAfter(p), Began: scan.Began()}
 	}
 	var first []byte
 	if reset != "" {
@@ -86,9 +86,9 @@ func (s *Routes) tailAfter(ctx context.Context, request *edriv1.ReadRequest, las
 	if err := s.Await(ctx, backend.Freshness{Linearizable: id.Epoch != s.Epoch() || id.Position > s.Last()}); err != nil {
 		return nil, "", err
 	}
-	after := func(p event.Position) (*reading.Scan, error) {
+	after := func(p, accepted event.Position) (*reading.Scan, error) {
 		request.Cursor, request.From = "", uint64(p)+1
-		tail, err := reading.BeginScan(ctx, s.Service, auth.CallerOf(ctx), request, true)
+		tail, err := reading.BeginScanAccepting(ctx, s.Service, auth.CallerOf(ctx), request, true, accepted)
 		if err != nil {
 			return nil, err
 		}
@@ -101,11 +101,11 @@ func (s *Routes) tailAfter(ctx context.Context, request *edriv1.ReadRequest, las
 	case wrong != nil || id.Position > max(s.Last(), skipped):
 		reset = event.CodeInvalid
 	default:
-		if tail, err = after(max(id.Position, skipped)); event.CodeOf(err) != event.CodeCompacted {
+		if tail, err = after(max(id.Position, skipped), parsed.Accepted); event.CodeOf(err) != event.CodeCompacted {
 			return tail, "", err
 		}
 		reset = event.CodeCompacted
 	}
-	tail, err = after(s.Last())
+	tail, err = after(s.Last(), reading.AllLosses)
 	return tail, reset, err
 }

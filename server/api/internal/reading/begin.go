@@ -19,8 +19,17 @@ import (
 )
 
 // BeginScan begins a read that leaves out hidden events; from the zero caller none is hidden. It denies a read of a
-// stream or a prefix that is all hidden, and a read whose cursor relies on a permission that the reader lacks.
+// stream or a prefix that is all hidden, and a read that resumes without a permission that the reader has had.
 func BeginScan(ctx context.Context, s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest, tail bool) (*Scan, error) {
+	accepted := AllLosses
+	if request.Cursor != "" || request.From > 1 {
+		accepted = 0
+	}
+	return BeginScanAccepting(ctx, s, reader, request, tail, accepted)
+}
+
+// BeginScanAccepting is BeginScan for a read that does without the permissions that were lost up to a position.
+func BeginScanAccepting(ctx context.Context, s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest, tail bool, accepted event.Position) (*Scan, error) {
 	if _, err := NewQuery(request); err != nil {
 		return nil, err // before the wait
 	}
@@ -59,29 +68,32 @@ func BeginScan(ctx context.Context, s *backend.Service, reader auth.Caller, requ
 	}
 	var begun *Scan
 	err = reader.CheckFresh(ctx, func() (err error) {
-		begun, err = beginAs(s, reader, request, tail)
+		begun, err = beginAs(s, reader, request, tail, accepted)
 		return err
 	})
 	return begun, err
 }
 
 // beginAs begins a read with the reader's present rights.
-func beginAs(s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest, tail bool) (*Scan, error) {
+func beginAs(s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest, tail bool, accepted event.Position) (*Scan, error) {
 	rights := reader.EventRights()
-	request, err := admit(reader, rights, request)
+	request, listed, err := admit(reader, rights, request)
 	if err != nil {
 		return nil, err
 	}
+	listed.accepted = max(listed.accepted, accepted)
 	relied := relianceOf(request)
 	request, quiet, err := restrictRead(s, reader, request, &relied)
 	if err != nil {
 		return nil, err
 	}
-	relied.unlisted = relied.unlisted || !listsRights(s, reader, request)
-	relied.update(rights)
+	relied.unlisted = relied.unlisted || !listsRights(s, request)
 	begun, err := NewScan(s.Config.Node, request, tail)
 	if err == nil {
-		begun.Reader, begun.reliance = reader, relied
+		begun.Reader = reader
+		err = begun.beginRelying(relied, rights, listed)
+	}
+	if err == nil {
 		err = begun.warnAtStart(request.Cursor != "" || request.From != 0)
 	}
 	if err == nil && quiet {

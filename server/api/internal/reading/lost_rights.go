@@ -1,8 +1,11 @@
 package reading
 
 import (
+	"cmp"
 	"encoding/base64"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -11,6 +14,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/server/api/internal/auth"
 	"github.com/edri-io/edri/server/api/internal/backend"
@@ -22,12 +26,20 @@ import (
 //
 //	CURSOR.~RIGHTS    RIGHTS is base64url of lines, each with a letter of rightKinds and a name
 //
+// A position lists no permissions, and a cursor may lack some. So a forward read that resumes is also denied if its
+// principal has lost such a permission after that place, and still lacks it. A read that began without the permission
+// has accepted that loss. Its cursor then has a line with acceptedLetter and the position of the loss.
+//
 // No check depends on events. So a denial reveals nothing, and a forged list can only deny its sender.
 const (
-	rightsMark = ".~" // begins like the findings of a search, which older nodes cut off
+	rightsMark = filter.RightsMark // begins like the findings of a search, which older nodes cut off
 	// maxListedBytes keeps a cursor small enough for a URL or a header. Further permissions are not listed.
 	maxListedBytes = 2000
+	acceptedLetter = 'a'
 )
+
+// AllLosses accepts every permission that a reader has lost before its read begins.
+const AllLosses = event.Position(math.MaxUint64)
 
 var rightKinds = map[byte]core.Right{
 	's': {Verb: core.Read, Object: core.Streams},
@@ -40,6 +52,8 @@ type reliance struct {
 	patterns []string // select the streams whose permissions matter; none: rights never changes
 	skipsOwn bool     // the read selects none of edri's own events
 	unlisted bool     // the cursor does not list the permissions
+
+	accepted event.Position // of the latest loss after the read's start that the read does without; 0: none
 
 	checked auth.EventRights // the reader's rights at the last update
 	rights  []core.Right
@@ -70,10 +84,7 @@ func relianceOf(request *edriv1.ReadRequest) (r reliance) {
 }
 
 // listsRights reports whether a read's cursors may list permissions.
-func listsRights(s *backend.Service, reader auth.Caller, request *edriv1.ReadRequest) bool {
-	if reader.Unchecked() || reader.Principal == auth.Anonymous && reader.Grants() == nil {
-		return false // the cursors of an open cluster stay valid when its programs get roles
-	}
+func listsRights(s *backend.Service, request *edriv1.ReadRequest) bool {
 	v := s.Config.Node.View()
 	defer v.Close()
 	return request.Where == "" || v.Feature >= feature.RightsInSearchCursors
@@ -86,17 +97,53 @@ func (r *reliance) fix(right core.Right) { r.rights = []core.Right{right} }
 func (r *reliance) update(now auth.EventRights) {
 	r.checked = now
 	if len(r.patterns) > 0 {
-		r.rights = nil
-	}
-	for _, pattern := range r.patterns {
-		r.rights = append(r.rights, now.Readable(pattern)...)
-	}
-	if r.skipsOwn {
-		r.rights = slices.DeleteFunc(r.rights, showsOnlyOwn)
+		r.rights = r.among(now.Readable)
 	}
 	if !r.unlisted {
-		r.suffix = encodeRights(r.rights)
+		r.suffix = listedRights{r.rights, r.accepted}.encode()
 	}
+}
+
+// among returns those of a reader's permissions that matter to the read.
+func (r *reliance) among(readable func(pattern string) []core.Right) (rights []core.Right) {
+	for _, pattern := range r.patterns {
+		rights = append(rights, readable(pattern)...)
+	}
+	if r.skipsOwn {
+		return slices.DeleteFunc(rights, showsOnlyOwn)
+	}
+	return rights
+}
+
+// beginRelying gives a new scan its reliance. It denies the read if the reader lacks a permission that the cursor lists,
+// or one that it has lost after both the read's start and the accepted losses.
+func (s *Scan) beginRelying(r reliance, now auth.EventRights, listed listedRights) error {
+	denied := now.Require(listed.rights)
+	if s.Query.Stream == "" && !s.Query.Reverse {
+		for position, former := range s.Reader.FormerRights(s.Looked) {
+			if err := now.Require(r.among(former.Readable)); err != nil {
+				r.accepted = position
+				if position > listed.accepted {
+					denied = cmp.Or(denied, err)
+				}
+				break // the others are older
+			}
+		}
+	}
+	r.update(now)
+	s.reliance = r
+	if denied == nil {
+		return nil
+	}
+	return s.Reader.ExplainDenial(event.Errorf(event.CodeDenied, "%s, or do without these events and use the cursor %s", event.AsError(denied).Message, s.Cursor()))
+}
+
+// AcceptedAfter returns what BeginScanAccepting needs to continue this read after a position.
+func (s *Scan) AcceptedAfter(p event.Position) event.Position {
+	if s.reliance.accepted <= p {
+		return 0
+	}
+	return s.reliance.accepted
 }
 
 // showsOnlyOwn reports whether a permission covers only streams in which all events are edri's own.
@@ -121,30 +168,34 @@ func (s *Scan) checkRights() (auth.EventRights, error) {
 	return now, nil
 }
 
-// admit checks a read's prefix and the permissions in its cursor. It returns the request without these permissions.
-func admit(reader auth.Caller, rights auth.EventRights, request *edriv1.ReadRequest) (*edriv1.ReadRequest, error) {
+// admit checks a read's prefix. It returns the request without the permissions in its cursor, and these.
+func admit(reader auth.Caller, rights auth.EventRights, request *edriv1.ReadRequest) (*edriv1.ReadRequest, listedRights, error) {
 	if pattern := request.StreamPrefix + "*"; request.Stream == "" && request.StreamPrefix != "" && rights.HidesAll(pattern) {
-		return nil, reader.ExplainDenial(core.Right{Verb: core.Read, Object: core.Streams, Name: pattern}.LackedBy(reader.Principal, auth.NoGrants{}.Allows))
+		lacked := core.Right{Verb: core.Read, Object: core.Streams, Name: pattern}.LackedBy(reader.Principal, auth.NoGrants{}.Allows)
+		return nil, listedRights{}, reader.ExplainDenial(lacked)
 	}
 	cursor, list, found := strings.Cut(request.Cursor, rightsMark)
 	if !found {
-		return request, nil
+		return request, listedRights{}, nil
 	}
 	listed, err := decodeRights(list)
-	if err != nil {
-		return nil, err
-	}
-	if err := rights.Require(listed); err != nil {
-		return nil, reader.ExplainDenial(event.Errorf(event.CodeDenied, "%s, or do without these events and use the cursor %s", event.AsError(err).Message, cursor))
-	}
 	request = proto.CloneOf(request)
 	request.Cursor = cursor
-	return request, nil
+	return request, listed, err
 }
 
-func encodeRights(rights []core.Right) string {
+// listedRights is what a cursor says about its reader's permissions.
+type listedRights struct {
+	rights   []core.Right
+	accepted event.Position // the read does without the permissions that were lost up to here
+}
+
+func (l listedRights) encode() string {
 	var lines []byte
-	for _, right := range rights {
+	if l.accepted != 0 {
+		lines = append(strconv.AppendUint([]byte{acceptedLetter}, uint64(l.accepted), 10), '\n')
+	}
+	for _, right := range l.rights {
 		for letter, kind := range rightKinds {
 			if kind.Verb == right.Verb && kind.Object == right.Object && len(lines)+len(right.Name) < maxListedBytes {
 				lines = append(append(append(lines, letter), right.Name...), '\n')
@@ -157,20 +208,25 @@ func encodeRights(rights []core.Right) string {
 	return rightsMark + base64.RawURLEncoding.EncodeToString(lines)
 }
 
-func decodeRights(list string) (rights []core.Right, _ error) {
+func decodeRights(list string) (l listedRights, _ error) {
 	invalid := event.Errorf(event.CodeInvalid, "cursor: is none that a server gave out")
 	lines, err := base64.RawURLEncoding.DecodeString(list)
 	if err != nil {
-		return nil, invalid
+		return l, invalid
 	}
 	for line := range strings.Lines(string(lines)) {
 		right, known := rightKinds[line[0]]
 		name, whole := strings.CutSuffix(line[1:], "\n")
-		if !known || !whole {
-			return nil, invalid
+		position, err := strconv.ParseUint(name, 10, 64)
+		switch {
+		case whole && known:
+			right.Name = name
+			l.rights = append(l.rights, right)
+		case whole && line[0] == acceptedLetter && err == nil:
+			l.accepted = event.Position(position)
+		default:
+			return l, invalid
 		}
-		right.Name = name
-		rights = append(rights, right)
 	}
-	return rights, nil
+	return l, nil
 }

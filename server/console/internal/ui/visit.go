@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/server/console/internal/health"
 	"github.com/edri-io/edri/server/console/internal/show"
 	"github.com/edri-io/edri/server/console/templates"
@@ -55,13 +56,13 @@ func (s *Shared) NewVisit(ctx context.Context, r *http.Request) *Visit {
 // ReadEvents reads the events that the node has, so that a page also works without a quorum.
 func (v *Visit) ReadEvents(q client.Query) iter.Seq2[event.Recorded, error] {
 	q.Consistency = client.AllowStale
-	return v.Client.Read(v.Ctx, q)
+	return v.Client.Read(readrights.WithNone(v.Ctx), q)
 }
 
 // OpenRead is like readEvents, but returns a reader.
 func (v *Visit) OpenRead(q client.Query) *client.Reader {
 	q.Consistency = client.AllowStale
-	return v.Client.OpenRead(v.Ctx, q)
+	return v.Client.OpenRead(readrights.WithNone(v.Ctx), q)
 }
 
 // May reports whether the user has a right.

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/warnings"
+	"github.com/edri-io/edri/internal/format/readrights"
 )
 
 const defaultLast = 10
@@ -148,7 +149,7 @@ func checkWhere(ctx context.Context, c *client.Client, q client.Query, end event
 		return nil
 	}
 	q.From, q.To = end, end
-	r := c.OpenTail(ctx, q)
+	r := c.OpenTail(readrights.WithNone(ctx), q)
 	defer r.Close()
 	r.OnWarning(func(string) {})
 	r.OnWhereWarnings(func([]string) {})

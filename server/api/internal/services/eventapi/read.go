@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/server/api/internal/apierror"
@@ -55,7 +56,12 @@ func begin(ctx context.Context, s *backend.Service, r *connect.Request[readFrame
 	if err != nil {
 		return nil, apierror.Invalid(err)
 	}
-	begun, err := reading.BeginScan(ctx, s, auth.CallerOf(ctx), request, tail)
+	var begun *reading.Scan
+	if r.Header().Get(readrights.Header) == "" {
+		begun, err = reading.BeginScan(ctx, s, auth.CallerOf(ctx), request, tail)
+	} else { // the reader names the permissions that it needs
+		begun, err = reading.BeginScanAccepting(ctx, s, auth.CallerOf(ctx), request, tail, reading.AllLosses)
+	}
 	if err != nil {
 		return nil, err
 	}
