@@ -178,10 +178,13 @@ func admit(reader auth.Caller, rights auth.EventRights, request *edriv1.ReadRequ
 	if !found {
 		return request, listedRights{}, nil
 	}
-	listed, err := decodeRights(list)
+	listed, valid := decodeRights(list)
+	if !valid {
+		return nil, listed, event.Errorf(event.CodeInvalid, "cursor %.100q: is none that a server gave out", request.Cursor)
+	}
 	request = proto.CloneOf(request)
 	request.Cursor = cursor
-	return request, listed, err
+	return request, listed, nil
 }
 
 // listedRights is what a cursor says about its reader's permissions.
@@ -208,11 +211,10 @@ func (l listedRights) encode() string {
 	return rightsMark + base64.RawURLEncoding.EncodeToString(lines)
 }
 
-func decodeRights(list string) (l listedRights, _ error) {
-	invalid := event.Errorf(event.CodeInvalid, "cursor: is none that a server gave out")
+func decodeRights(list string) (l listedRights, valid bool) {
 	lines, err := base64.RawURLEncoding.DecodeString(list)
 	if err != nil {
-		return l, invalid
+		return l, false
 	}
 	for line := range strings.Lines(string(lines)) {
 		right, known := rightKinds[line[0]]
@@ -225,8 +227,8 @@ func decodeRights(list string) (l listedRights, _ error) {
 		case whole && line[0] == acceptedLetter && err == nil:
 			l.accepted = event.Position(position)
 		default:
-			return l, invalid
+			return l, false
 		}
 	}
-	return l, nil
+	return l, true
 }
