@@ -15,6 +15,11 @@ const fail = step("fail", (type: string) => Promise.reject(new Failure(type, "no
 const hang = step("hang", (_: void, { signal }) => sleep(2 ** 31 - 1, undefined, { signal }));
 const clock = step("clock", () => Date.now() + Math.random() > 0 && randomUUID().length);
 const unsendable = step("unsendable", () => new Map());
+let useContext: () => unknown;
+const misuse = step("misuse", { retry: { attempts: 1 } }, async () => {
+  await stat("/");
+  await useContext();
+});
 const Paid = eventType("paid", count());
 const pay = step("pay", (n: string, attempt) =>
   attempt.commit({ op: "append", stream: "payments", event: Paid({ n }) }),
@@ -61,6 +66,18 @@ flow(
 );
 flow("a caught violation pauses", () => sleep(1).catch(() => 0), pausedAt("sleep(1)", /ctx\.sleep/));
 flow("a foreign promise pauses", () => stat("/"), pausedAt("workflow(id", /does not come from its context/));
+flow(
+  "a step that uses the context fails",
+  async (ctx) => {
+    const messages: string[] = [];
+    for (const use of [() => ctx.sleep(1), () => ctx.run(echo, 1), () => ctx.receive("go"), () => ctx.now(), () => ctx.newId()]) {
+      useContext = use;
+      await ctx.run(misuse).catch((error: Failure) => messages.push(error.message));
+    }
+    return messages.map((message) => message.includes("step misuse must not use its workflow's context"));
+  },
+  returns([true, true, true, true, true]),
+);
 flow("a value that is no JSON pauses", (ctx) => ctx.run(echo, new Set()), pausedAt("new Set()", /JSON cannot hold/));
 
 flow(
@@ -317,7 +334,7 @@ workflows.push(importFile);
 const checked = workflow("checked", 1, { input: count() }, async (_, n) => n + 1);
 const cluster = await testCluster({
   workflows: [...workflows, checked],
-  steps: [charge, talk, echo, fail, hang, clock, unsendable, pay, ...pipeline.steps],
+  steps: [charge, talk, echo, fail, hang, clock, unsendable, misuse, pay, ...pipeline.steps],
   handlers: [handler("tax").answer(Tax, (n) => ({ n: String(n / 5) }))],
   warn() {},
 });

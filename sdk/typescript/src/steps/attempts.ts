@@ -12,6 +12,7 @@ import { type Link, maxLineBytes } from "../host/link.js";
 import { callInside, type Middleware } from "../deliveries/middleware.js";
 import { OutputWriter } from "./output-writer.js";
 import { hasEffects } from "../operations/returned-effects.js";
+import { runningStep } from "../runtime/running-step.js";
 import { stackOf } from "./stacks.js";
 import { asFailure } from "../workflows/declared-errors.js";
 import { hasOlderRules } from "../workflows/rules-stored.js";
@@ -242,7 +243,7 @@ export class Attempts {
     if (ref && !json) throw new MissingInput("edri.not_found", `the worker has lost the input of step ${name}`, { final: true });
     const input: unknown = ref ? fromJSON(json) : message.input;
     const work = { name, run, memo };
-    const call = () => step.run(input as never, attempt);
+    const call = () => runningStep.run(name, () => step.run(input as never, attempt));
     return executing(message, this.around.length > 0 ? () => callInside(this.around, work, call) : call);
   }
 

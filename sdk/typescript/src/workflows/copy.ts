@@ -8,6 +8,7 @@ import { parse } from "../operations/event-types.js";
 import { describe, Failure } from "../errors.js";
 import { canceled, checkLength, encodeFailure, encodeValue, failureOf, shorten } from "../operations/failures.js";
 import { type Guarded, isPlaying, placeOf } from "../runtime/guards.js";
+import { runningStep } from "../runtime/running-step.js";
 import { CopyInputs } from "../host/kept-inputs.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
 import type { Judge } from "../warnings/judge.js";
@@ -198,8 +199,15 @@ export class Copy implements Guarded {
     return false;
   }
 
+  /** Throws if a step calls the context. That fails the step's attempt, and leaves the workflow's code as it is. */
+  refuseStep(): void {
+    const step = isPlaying(this) ? undefined : runningStep.getStore();
+    if (step !== undefined) throw new Error(`step ${step} must not use its workflow's context: make that call in the workflow's code`);
+  }
+
   /** Throws unless the code may change the run. */
   mayChange(): void {
+    this.refuseStep();
     if (!this.inTurn()) throw new Error("a workflow's context works only in that workflow's code");
     if (this.looking) throw new Error("a query or validator must not change the run");
   }
@@ -248,6 +256,7 @@ export class Copy implements Guarded {
 
   /** Says that the code reads the time or the mailbox. */
   reads(op: "clock" | "peek"): void {
+    this.refuseStep();
     if (this.looking || this.#said.has(op)) return;
     this.mayChange();
     this.#said.add(op); // first, because formatting the command's stack may read the clock

@@ -111,6 +111,7 @@ export class Waits {
   }
 
   wait(signal: AbortSignal | undefined, timeout: Duration | undefined, what: string, begin: Begin): Promise<unknown> {
+    this.#copy.refuseStep();
     if (!this.#copy.inTurn()) return new Promise(() => {});
     this.#copy.mayChange();
     const cleanups: (() => void)[] = [];
