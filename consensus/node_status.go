@@ -118,7 +118,7 @@ func (n *Node) Status() (Status, error) {
 func (n *Node) windowAge() time.Duration {
 	v := n.View()
 	defer v.Close()
-	oldest := v.Journal().Read(log.Query{From: event.Position(v.Floor)})
+	oldest := v.Journal().Read(log.Query{From: event.Position(v.Floor), WithBlobChunks: true})
 	if !oldest.Next() {
 		return 0 // the window is empty, or retention has just deleted the event
 	}

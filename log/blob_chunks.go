@@ -38,3 +38,13 @@ func errBlobChunk(p event.Position) error {
 	e.First = p + 1
 	return e
 }
+
+// skipBlobChunks returns a finder that leaves the run's chunks of blobs out of what another finder yields. A nil finder
+// yields every position.
+func (f *file) skipBlobChunks(kind byte, r run, find finder, reverse bool) (finder, error) {
+	chunks, err := f.planRun(kind, r, &Query{Stream: BlobStream, Types: []string{BlobChunkType}, Reverse: reverse})
+	if chunks == nil || err != nil {
+		return find, err
+	}
+	return &difference{from: find, without: chunks, reverse: reverse}, nil
+}

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"math"
 	"slices"
 
 	"github.com/edri-io/edri/event"
@@ -153,3 +154,44 @@ func (x *intersection) seek(p event.Position) (event.Position, error) {
 }
 
 func (x *intersection) size() (uint64, error) { return x.finders[0].size() }
+
+// difference finds the positions that one finder holds and another does not.
+type difference struct {
+	from    finder // nil: every position
+	without finder
+	reverse bool
+	sought  bool
+	next    event.Position // the last result of without
+}
+
+func (d *difference) seek(p event.Position) (_ event.Position, err error) {
+	for p != 0 {
+		if d.from != nil {
+			if p, err = d.from.seek(p); p == 0 || err != nil {
+				return 0, err
+			}
+		}
+		if passed := p != d.next && (p > d.next) != d.reverse; !d.sought || d.next != 0 && passed {
+			if d.next, err = d.without.seek(p); err != nil {
+				return 0, err
+			}
+			d.sought = true
+		}
+		switch {
+		case p != d.next:
+			return p, nil
+		case d.reverse:
+			p--
+		default:
+			p++
+		}
+	}
+	return 0, nil
+}
+
+func (d *difference) size() (uint64, error) {
+	if d.from == nil {
+		return math.MaxUint64, nil
+	}
+	return d.from.size()
+}

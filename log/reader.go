@@ -19,6 +19,7 @@ type Reader struct {
 	snapshot *snapshot
 	query    Query
 	filtered bool
+	metBlob  bool           // from now on, the chunks of blobs are skipped without reading them
 	lo, hi   event.Position // positions left to look at, both included; hi < lo: none
 	position event.Position // looked at last
 	record   Record
@@ -92,7 +93,13 @@ func (r *Reader) foundInMemory(p event.Position) event.Position {
 // shows reports whether a record that was found is one to return: no list says that it was purged,
 // nor all that a query may ask for.
 func (r *Reader) shows() bool {
-	return !r.snapshot.purges.hides(&r.record) && (r.query.WithBlobChunks || !r.record.IsBlobChunk()) && r.query.matchesUnlisted(&r.record)
+	if !r.query.WithBlobChunks && r.record.IsBlobChunk() {
+		if !r.metBlob {
+			r.metBlob, r.part = true, part{} // the part is planned again
+		}
+		return false
+	}
+	return !r.snapshot.purges.hides(&r.record) && r.query.matchesUnlisted(&r.record)
 }
 
 func (p *part) contains(x event.Position) bool { return x >= p.lo && x <= p.hi }
@@ -188,7 +195,7 @@ func (r *Reader) enter(p event.Position) error {
 	}
 	r.part = part{lo: segment.header.first, hi: segment.header.last}
 	switch {
-	case !r.filtered:
+	case !r.filtered && !r.metBlob:
 	case p > segment.header.indexed:
 		r.part.lo = segment.header.indexed + 1
 		r.searchSignatures()
@@ -224,9 +231,14 @@ func (r *Reader) searchRun(p event.Position) error {
 			continue
 		}
 		r.part.lo, r.part.hi = max(r.part.lo, run.lo), min(r.part.hi, run.hi)
-		r.part.find, err = f.planRun(kind, run, &r.query)
-		if r.part.find == nil {
-			r.part.find = nothing{}
+		if r.filtered {
+			if r.part.find, err = f.planRun(kind, run, &r.query); r.part.find == nil || err != nil {
+				r.part.find = nothing{}
+				return err
+			}
+		}
+		if r.metBlob {
+			r.part.find, err = f.skipBlobChunks(kind, run, r.part.find, r.query.Reverse)
 		}
 		return err
 	}
