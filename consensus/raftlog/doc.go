@@ -52,12 +52,12 @@
 //
 // Large batches use the disk's full bandwidth, and zeros would double the bytes written. So after large batches, the
 // next segment is only allocated. If small batches follow, zeros are written just ahead of them (zero_ahead.go).
-// A segment that large batches have filled is dropped from the page cache.
+// Large batches leave the page cache soon after they are written.
 // A log's first segment is also only allocated, so that a new node or a restore does not wait for 32 MiB of zeros.
 //
 // # Concurrency
 //
 // All methods of Log and Stable may be called from any goroutine. A Log owns three goroutines: one watches for stalls,
-// one prepares the next segment file, and one syncs for Write. Close stops them and waits for them. raft-wal's
-// goroutine for rotation is idle by then, and ends by itself.
+// one prepares the next segment file, and one syncs for Write. Another frees the space of each deleted file. Close
+// stops them and waits for them. raft-wal's goroutine for rotation is idle by then, and ends by itself.
 package raftlog

@@ -21,6 +21,7 @@ type files struct {
 	seam     fault.Seam
 	spare    *spare // prepares the next segment file; may be nil
 	unsynced *unsynced
+	freeing  sync.WaitGroup // the goroutines of Delete
 
 	mu        sync.Mutex
 	tail      *segmentFile // the segment that was last opened for appends
@@ -76,9 +77,14 @@ func (fs *files) hasSmallBatches() bool {
 	return fs.tail != nil && !fs.tail.zeroAhead.isLarge()
 }
 
-// Delete implements types.VFS.
+// Delete implements types.VFS. No entry can be appended meanwhile, and freeing a file's space takes milliseconds. The
+// system does that when the file's last descriptor is closed, so Delete leaves one to a goroutine.
 func (fs *files) Delete(dir, name string) error {
-	return store.Remove(fs.seam, filepath.Join(dir, name))
+	path := filepath.Join(dir, name)
+	if last, err := os.Open(path); err == nil {
+		defer fs.freeing.Go(func() { _ = last.Close() })
+	}
+	return store.Remove(fs.seam, path)
 }
 
 // OpenReader implements types.VFS.
@@ -131,6 +137,10 @@ func (fs *files) tailEnd() int64 {
 	return fs.tail.end.Load()
 }
 
+// cachedBytes is how much of the log's end stays in the page cache while batches are large. The log is rarely read, and
+// would push the journal out of the cache. Pages that were just freed are also the cheapest to use again.
+const cachedBytes = 2 << 20
+
 // segmentFile is the newest file of the Raft log, opened for appends.
 type segmentFile struct {
 	*os.File
@@ -139,6 +149,7 @@ type segmentFile struct {
 	unsynced  *unsynced
 	size      int64        // the segment's size limit; the last batch may exceed it
 	end       atomic.Int64 // end of the last batch
+	dropped   int64        // the bytes before this offset have left the page cache
 	zeroAhead zeroAhead
 }
 
@@ -156,8 +167,12 @@ func (f *segmentFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	}
 	end := offset + int64(n)
 	f.end.Store(end)
-	if !f.zeroAhead.isLarge() {
+	switch {
+	case !f.zeroAhead.isLarge():
 		f.spare.follow(end)
+	case end-f.dropped >= 2*cachedBytes:
+		dropCache(f.File, end-cachedBytes)
+		f.dropped = end - cachedBytes
 	}
 	return n, nil
 }
@@ -173,7 +188,7 @@ func (f *segmentFile) Sync() error {
 	}
 	err := f.sync()
 	if err == nil && f.end.Load() > f.size && f.zeroAhead.isLarge() {
-		dropCache(f.File) // the log is rarely read, and large batches would push the journal out of the page cache
+		dropCache(f.File, f.end.Load())
 	}
 	return err
 }

@@ -30,5 +30,6 @@ func allocate(f *os.File, size int64) error {
 	}
 }
 
-// dropCache frees the memory in which the system keeps a synced file. That is only advice, so errors do not matter.
-func dropCache(f *os.File) { _ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) }
+// dropCache frees the memory in which the system keeps the first n bytes of a file, if they are synced. That is only
+// advice, so errors do not matter.
+func dropCache(f *os.File, n int64) { _ = unix.Fadvise(int(f.Fd()), 0, n, unix.FADV_DONTNEED) }

@@ -8,4 +8,4 @@ func syncData(f *os.File) error { return f.Sync() }
 
 func allocate(f *os.File, size int64) error { return f.Truncate(size) }
 
-func dropCache(*os.File) {}
+func dropCache(*os.File, int64) {}
