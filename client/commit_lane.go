@@ -154,13 +154,16 @@ func (l *lane) take(dst []byte) []byte {
 // refuseStaleLocked fails each unsent commit whose expected revision may date from before a restore. A producer
 // checks its own commits, because its sequence numbers must have no gaps.
 func (l *lane) refuseStaleLocked() {
-	if l.producer != "" || !l.cluster.Epochs.Moved() {
+	if l.producer != "" {
 		return
 	}
-	for _, c := range slices.Clone(l.queue[l.assigned:]) {
-		if err := l.cluster.Epochs.CheckRevisions(l.located, c.ops); err != nil {
+	for i := l.assigned; i < len(l.queue); {
+		c := l.queue[i]
+		if err := l.cluster.Epochs.Check(c.known, l.located, c.ops); err != nil {
 			c.finish(Result{}, err)
 			l.removeLocked(c)
+		} else {
+			i++
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/client/internal/nodes"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/seen"
 )
 
 // maxLanes limits the number of send queues (lanes) that a client's callers share. Each queue has its own stream, and
@@ -31,6 +32,7 @@ func (p *pool) do(ctx context.Context, c *call) (Result, error) {
 	if err := ctx.Err(); err != nil {
 		return Result{}, nodes.Ended(ctx, nil)
 	}
+	c.known = seen.In(ctx)
 	if !p.submit(c) {
 		return Result{}, rpcerr.WithCause(event.Errorf(event.CodeUnavailable, "commit not sent"), ErrClosed)
 	}
@@ -131,6 +133,8 @@ type call struct {
 	ops  []byte // the encoded operations
 	n    int    // how many operations
 	each bool
+	// known has the revisions that the commit may expect after a restore, or is nil.
+	known *seen.Revisions
 	// unsearched is the first journal position that the caller has not searched for duplicates of the commit's
 	// events. It is 0 if there was no search. See Producer.CommitSearched.
 	unsearched event.Position

@@ -62,7 +62,7 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 	if r.Error == nil {
 		result, err := newResult(r)
 		l.cluster.WroteAt(l.server, revisions.EpochOf(l.epoch), result.Position)
-		sawResult(&l.cluster.Epochs, revisions.EpochOf(l.epoch), c.ops, result.Results)
+		sawResult(c.known, revisions.EpochOf(l.epoch), c.ops, result.Results)
 		c.finish(result, err)
 		return true, nil
 	}

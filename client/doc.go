@@ -96,8 +96,9 @@
 // # After a restore
 //
 // A restored cluster gives old revisions to new changes. A client that finds another epoch logs a warning. From then on
-// it refuses an expected revision above 0 with epoch_changed, until it has read or written that stream or key in the
-// new epoch. A commit whose result was lost still fails with outcome_unknown, because the backup may contain it.
+// it refuses an expected revision above 0 with epoch_changed: drop all cached revisions, and make a new client. A handler,
+// tunnel or step may still expect a revision that it has read in the same attempt, with the attempt's context. Deciders
+// go on too. A commit whose result was lost still fails with outcome_unknown, because the backup may contain it.
 //
 // # Authentication
 //

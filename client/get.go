@@ -7,10 +7,10 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
-	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/run/runwire"
+	"github.com/edri-io/edri/internal/seen"
 )
 
 type recordedFrame = wire.Frame[edriv1.RecordedEvent]
@@ -38,7 +38,7 @@ func (c *Client) Get(ctx context.Context, position event.Position, o ReadOptions
 			return err
 		}
 		recorded, err = runwire.DecodeRecorded(response.Bytes)
-		c.cluster.Epochs.Saw(n.LastEpoch(), revisions.Stream(recorded.Stream), uint64(recorded.Revision))
+		seen.In(ctx).Saw(n.LastEpoch(), seen.Stream(recorded.Stream), uint64(recorded.Revision))
 		return err
 	})
 	return recorded, err
@@ -109,9 +109,9 @@ func (c *Client) listStreams(ctx context.Context, request *edriv1.ListStreamsReq
 		if err == nil {
 			page = response
 		}
-		epoch := n.LastEpoch()
+		known, epoch := seen.In(ctx), n.LastEpoch()
 		for _, s := range page.GetStreams() {
-			c.cluster.Epochs.Saw(epoch, revisions.Stream(s.Name), s.Revision)
+			known.Saw(epoch, seen.Stream(s.Name), s.Revision)
 		}
 		return err
 	})

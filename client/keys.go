@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/seen"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -159,17 +160,16 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 		response, err := keysGet.Call(ctx, n, request)
 		if err == nil {
 			e = newKeyEntry(response)
-			b.saw(n, e)
+			b.saw(ctx, n, e)
 		}
 		return err
 	})
 	return e, keyReadError(b.name, err)
 }
 
-// saw records the revisions of keys that a server has just returned. After a restore, the client lets a write expect
-// only revisions that it has seen since; see the type epochs.
-func (b *Bucket) saw(n *nodes.Server, entries ...KeyEntry) {
-	sawKeys(&b.client.cluster.Epochs, n.LastEpoch(), b.name, entries...)
+// saw records the revisions of keys that a server has just returned; see package seen.
+func (b *Bucket) saw(ctx context.Context, n *nodes.Server, entries ...KeyEntry) {
+	sawKeys(seen.In(ctx), n.LastEpoch(), b.name, entries...)
 }
 
 // ReadKey reads a key like Bucket.Get. It implements managers.KeyReader, through which handlers read keys.
@@ -218,7 +218,7 @@ func (b *Bucket) page(ctx context.Context, prefix, after string, reverse bool, l
 			return err
 		}
 		page = KeyPage{Keys: newKeyEntries(m.Keys), More: m.More, Position: event.Position(m.Position)}
-		b.saw(n, page.Keys...)
+		b.saw(ctx, n, page.Keys...)
 		return nil
 	})
 	return page, keyReadError(b.name, err)
@@ -260,7 +260,7 @@ func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (lis
 			response, err := keysHistory.Call(ctx, n, request)
 			if err == nil {
 				page = response
-				b.saw(n, KeyEntry{Key: key})
+				b.saw(ctx, n, newKeyEntries(page.Entries)...)
 			}
 			return err
 		})

@@ -10,11 +10,11 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
-	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
+	"github.com/edri-io/edri/internal/seen"
 )
 
 type (
@@ -54,8 +54,9 @@ type keyReads struct {
 // keyRead is the read of one key. Its result is set before the done channel is signaled.
 type keyRead struct {
 	bucket, key string
-	abandoned   bool          // the caller no longer waits; guarded by keyReads.mu
-	done        chan struct{} // capacity 1
+	known       *seen.Revisions // records the key's revision; may be nil
+	abandoned   bool            // the caller no longer waits; guarded by keyReads.mu
+	done        chan struct{}   // capacity 1
 	entry       KeyEntry
 	err         error
 }
@@ -70,7 +71,7 @@ func (r *keyReads) get(ctx context.Context, bucket, key string) (KeyEntry, error
 		return KeyEntry{}, err
 	}
 	read, _ := keyReadPool.Get().(*keyRead)
-	read.bucket, read.key = bucket, key
+	read.bucket, read.key, read.known = bucket, key, seen.In(ctx)
 	r.submit(read)
 	select {
 	case <-read.done:
@@ -148,8 +149,8 @@ func (r *keyReads) accept(found []wire.KeyFound) *event.Error {
 	r.mu.Unlock()
 	for i := range found {
 		var entry wire.KeyEntry
-		if r.cluster.Epochs.Moved() && entry.Decode(found[i].Entry) == nil {
-			r.cluster.Epochs.Saw(r.epoch, revisions.Key(batch[i].bucket, batch[i].key), entry.Revision)
+		if batch[i].known != nil && entry.Decode(found[i].Entry) == nil {
+			batch[i].known.Saw(r.epoch, seen.Key(batch[i].bucket, batch[i].key), entry.Revision)
 		}
 		batch[i].settle(&found[i])
 	}

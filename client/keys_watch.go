@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/nobucket"
 	"github.com/edri-io/edri/internal/format/rpcnames"
+	"github.com/edri-io/edri/internal/seen"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -148,7 +149,7 @@ func (w *KeyWatch) accept(m *edriv1.WatchKeysResponse) {
 	if w.epoch.IsZero() {
 		w.epoch = w.server.LastEpoch()
 	}
-	sawKeys(&w.client.cluster.Epochs, w.epoch, w.request.Bucket, w.changes...)
+	sawKeys(seen.In(w.ctx), w.epoch, w.request.Bucket, w.changes...)
 	w.request.From, w.request.Cursor = 0, m.Cursor
 	// After a reconnect, the next server must have applied at least this position.
 	w.request.MinPosition = max(w.request.MinPosition, m.Position)

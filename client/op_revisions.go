@@ -4,41 +4,41 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/seen"
 )
 
-// sawResult records the revisions in the result of a commit, so that later writes may expect them. This is needed
-// only after a restore.
-func sawResult(e *revisions.Tracker, epoch event.Epoch, encoded []byte, results []OpResult) {
-	if !e.Moved() {
+// sawResult records the revisions in the result of a commit, so that later writes of the same work may expect them.
+func sawResult(known *seen.Revisions, epoch event.Epoch, encoded []byte, results []OpResult) {
+	if known == nil {
 		return
 	}
 	ops := revisions.DecodeOps(encoded)
 	for i, r := range results[:min(len(results), len(ops))] {
 		switch txn := ops[i].GetKeyTransaction(); {
 		case r.Txn != nil && r.Txn.Succeeded:
-			sawSteps(e, epoch, txn.GetThen(), r.Txn.Steps)
+			sawSteps(known, epoch, txn.GetThen(), r.Txn.Steps)
 		case r.Txn != nil:
-			sawSteps(e, epoch, txn.GetOtherwise(), r.Txn.Steps)
+			sawSteps(known, epoch, txn.GetOtherwise(), r.Txn.Steps)
 		case r.Revision > 0 || r.Key.Revision > 0:
 			for _, x := range revisions.ExpectationsOf(ops[i]) {
-				e.Saw(epoch, x.Of, max(uint64(r.Revision), uint64(r.Key.Revision)))
+				known.Saw(epoch, x.Of, max(uint64(r.Revision), uint64(r.Key.Revision)))
 			}
 		}
 	}
 }
 
-func sawSteps(e *revisions.Tracker, epoch event.Epoch, steps []*edriv1.KeyOp, results []KeyStepResult) {
+func sawSteps(known *seen.Revisions, epoch event.Epoch, steps []*edriv1.KeyOp, results []KeyStepResult) {
 	for i, r := range results[:min(len(results), len(steps))] {
 		revision := r.Revision
 		if r.Entry != nil {
 			revision = max(revision, r.Entry.Revision)
 		}
-		e.Saw(epoch, revisions.StepExpectation(steps[i]).Of, uint64(revision))
+		known.Saw(epoch, revisions.StepExpectation(steps[i]).Of, uint64(revision))
 	}
 }
 
-func sawKeys(e *revisions.Tracker, epoch event.Epoch, bucket string, entries ...KeyEntry) {
+func sawKeys(known *seen.Revisions, epoch event.Epoch, bucket string, entries ...KeyEntry) {
 	for i := range entries {
-		e.Saw(epoch, revisions.Key(bucket, entries[i].Key), uint64(entries[i].Revision))
+		known.Saw(epoch, seen.Key(bucket, entries[i].Key), uint64(entries[i].Revision))
 	}
 }

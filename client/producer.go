@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/seen"
 )
 
 // Producer is a named writer that numbers its commits, and the cluster remembers its progress until DeleteProducer.
@@ -103,7 +104,8 @@ func (p *Producer) commit(ctx context.Context, unsearched event.Position, first,
 	if err != nil {
 		return nil, err
 	}
-	if err := p.lane.cluster.Epochs.CheckRevisions(p.epoch, encoded); err != nil {
+	known := seen.In(ctx)
+	if err := p.lane.cluster.Epochs.Check(known, p.epoch, encoded); err != nil {
 		return nil, err
 	}
 	if spans.On() && !p.checking {
@@ -115,6 +117,7 @@ func (p *Producer) commit(ctx context.Context, unsearched event.Position, first,
 		return nil, event.Errorf(event.CodeInvalid, "sequences %d to %d: the range must begin at %d and must not be empty", first, last, p.next)
 	}
 	c := newCall(encoded, len(ops))
+	c.known = known
 	c.each, c.first, c.last, c.unsearched = each, first, last, unsearched
 	if p.checking {
 		c.finish(Result{Results: make([]OpResult, len(ops))}, nil)

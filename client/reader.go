@@ -12,7 +12,6 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client/internal/nodes"
-	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
@@ -20,6 +19,7 @@ import (
 	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/run/runwire"
+	"github.com/edri-io/edri/internal/seen"
 )
 
 type responseFrame = wire.Frame[edriv1.ReadResponse]
@@ -65,7 +65,8 @@ type Reader struct {
 	cancel func()
 
 	server *nodes.Server
-	epoch  event.Epoch // epoch of the first batch; the cursor is valid in no other epoch
+	epoch  event.Epoch     // epoch of the first batch; the cursor is valid in no other epoch
+	known  *seen.Revisions // records the revisions of the events; may be nil
 
 	streamMu sync.Mutex // guards stream, because another goroutine may call Close
 	stream   *connect.ServerStreamForClient[responseFrame]
@@ -92,7 +93,7 @@ type Reader struct {
 
 func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 	r := &Reader{
-		client: c, tail: tail, query: q, before: q.Cursor,
+		client: c, tail: tail, query: q, before: q.Cursor, known: seen.In(ctx),
 		pause: c.cluster.NewBackoff(nodes.MaxReadWait),
 	}
 	r.warn = func(warning string) {
@@ -121,7 +122,7 @@ func (r *Reader) NextEncoded() (encoded []byte, ok bool) {
 		return nil, false
 	}
 	encoded = r.batch[r.at]
-	if r.client.cluster.Epochs.Moved() { // the client must then learn each revision
+	if r.known != nil { // it must learn each revision
 		return encoded, r.decode()
 	}
 	r.at++
@@ -217,7 +218,7 @@ func (r *Reader) decode() bool {
 		return false
 	}
 	r.current = recorded
-	r.client.cluster.Epochs.Saw(r.epoch, revisions.Stream(recorded.Stream), uint64(recorded.Revision))
+	r.known.Saw(r.epoch, seen.Stream(recorded.Stream), uint64(recorded.Revision))
 	r.at++
 	return true
 }
@@ -325,9 +326,6 @@ func (r *Reader) accept(b []byte) bool {
 	r.tried = nodes.Tries{}
 	if r.epoch.IsZero() {
 		r.epoch = r.server.LastEpoch()
-		if len(batch) == 0 {
-			r.client.cluster.Epochs.SawEmptyRead(r.epoch, r.query.Stream)
-		}
 	}
 	r.batch, r.at, r.looked = batch, 0, event.Position(looked)
 	r.before, r.query.Cursor = r.query.Cursor, cursor

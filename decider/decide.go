@@ -132,6 +132,5 @@ func (a *aggregate[S]) commit(ctx context.Context, c *client.Client, source stri
 		return err
 	}
 	a.Position = done.Position
-	a.saveDueSnapshot(ctx)
 	return nil
 }

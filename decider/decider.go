@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/seen"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -50,7 +51,7 @@ type Aggregate[S any] struct {
 // Load returns an aggregate with all events that were acknowledged before the call. It fails with compacted if an
 // event that it needs was deleted.
 func (d *Decider[S, C, E]) Load(ctx context.Context, c Reader, stream string) (Aggregate[S], error) {
-	a, err := d.load(ctx, c, stream, loadOptions{until: latest})
+	a, err := d.load(seen.Begin(ctx), c, stream, loadOptions{until: latest})
 	if err != nil {
 		return Aggregate[S]{}, err
 	}
@@ -69,11 +70,18 @@ func (d *Decider[S, C, E]) Execute(ctx context.Context, c *client.Client, stream
 	}
 	pauses := timing.Backoff{First: 2 * time.Millisecond, Max: 250 * time.Millisecond}
 	for {
-		a, err := d.prepare(ctx, c, nil, r, true)
+		loading, writing := r.contexts(ctx)
+		a, err := d.prepare(loading, c, nil, r, true)
 		if err == nil {
-			err = a.commit(ctx, c, cmp.Or(d.Source, defaultSource))
+			err = a.commit(writing, c, cmp.Or(d.Source, defaultSource))
+			if r.hasCallersRevision() && causeOf(err) == event.CodeEpochChanged {
+				return Aggregate[S]{}, err
+			}
 		}
 		if err == nil {
+			if len(a.appends) > 0 {
+				a.saveDueSnapshot(loading)
+			}
 			return a.Aggregate, nil
 		}
 		if !isOutdated(err) || timing.Sleep(ctx, timing.Jitter(pauses.Next())) != nil {
@@ -93,7 +101,8 @@ func (d *Decider[S, C, E]) Prepare(ctx context.Context, c Reader, effects *manag
 	if err != nil {
 		return Aggregate[S]{}, err
 	}
-	a, err := d.prepare(ctx, c, effects.Appends, r, false)
+	loading, _ := r.contexts(ctx)
+	a, err := d.prepare(loading, c, effects.Appends, r, false)
 	if err != nil {
 		return Aggregate[S]{}, unwrapRefusal(err)
 	}

@@ -1,9 +1,11 @@
 package decider
 
 import (
+	"context"
 	"maps"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/seen"
 )
 
 // Options are the options of one command. A call takes at most one.
@@ -48,4 +50,17 @@ func newRequest[C any](stream, id string, command C, options []Options) (r reque
 		r.attributes[event.AttrCorrelation] = event.String(o.Correlation)
 	}
 	return r, err
+}
+
+// hasCallersRevision reports whether the command expects a revision that the caller has got elsewhere.
+func (r request[C]) hasCallersRevision() bool { return r.expected != nil && *r.expected > 0 }
+
+// contexts returns the contexts for one load and for the commit of its events. After a restore, the load allows the
+// commit, unless the caller's revision may be from before the restore.
+func (r request[C]) contexts(ctx context.Context) (loading, writing context.Context) {
+	if r.hasCallersRevision() {
+		return seen.BeginApart(ctx), ctx
+	}
+	loading = seen.Begin(ctx)
+	return loading, loading
 }

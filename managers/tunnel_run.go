@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/format/effecterr"
 	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/seen"
 )
 
 // tunnelHandler serves a tunnel to which the manager has attached.
@@ -133,6 +134,7 @@ func (r *run) attach(ctx context.Context, d *Delivery, h tunnelHandler) error {
 func (r *run) serve(s *served, h tunnelHandler) {
 	defer s.end.Stop(errStopping)
 	ctx := context.WithValue(context.WithValue(s.end.Context(), deliveryKey{}, s.delivery), effectsKey{}, &s.last)
+	defer seen.In(ctx).End()
 	err := r.callTunnel(ctx, s, h)
 	err = cmp.Or(s.guard.refused(), err)
 	if err == nil || errors.Is(err, ErrSkip) {

@@ -5,17 +5,21 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/decider"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/seen"
 	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/schema"
 )
 
-func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
+func TestAfterARestoreOnlyTheWorkThatReadsARevisionMayExpectIt(t *testing.T) {
 	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	booked := event.Event{Source: "/bank", Type: "booked", Subject: "account"}
@@ -29,31 +33,32 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 	writer := r.client(&log)
 	lock := write(writer)
 	holds := client.CompareKeyOp(client.KeyAt("default", "lock", lock))
-	readNothing := func(c *client.Client) {
-		for e, err := range c.Read(ctx, client.Query{Stream: "account", From: lock, To: lock}) {
-			t.Errorf("got %v and %v, want no event", e, err)
-		}
-	}
 	cases := map[string]struct {
-		see func(*client.Client)
+		see func(context.Context, *client.Client)
 		op  client.Op
 	}{
-		"get":       {func(c *client.Client) { sure(c.ReadKey(ctx, "default", "lock")) }, holds},
-		"stale get": {func(c *client.Client) { sure(c.Bucket("default").Get(ctx, "lock", client.KeyReadOptions{Stale: true})) }, holds},
-		"list":      {func(c *client.Client) { sure(c.Bucket("default").Page(ctx, "", "", 0, client.KeyReadOptions{})) }, holds},
-		"transaction": {func(c *client.Client) {
+		"get": {func(ctx context.Context, c *client.Client) { sure(c.ReadKey(ctx, "default", "lock")) }, holds},
+		"stale get": {func(ctx context.Context, c *client.Client) {
+			sure(c.Bucket("default").Get(ctx, "lock", client.KeyReadOptions{Stale: true}))
+		}, holds},
+		"list": {func(ctx context.Context, c *client.Client) {
+			sure(c.Bucket("default").Page(ctx, "", "", 0, client.KeyReadOptions{}))
+		}, holds},
+		"transaction": {func(ctx context.Context, c *client.Client) {
 			sure(c.Txn(ctx, client.KeyTxn{Then: []client.KeyStep{client.GetKey("default", "lock")}}))
 		}, holds},
-		"watch": {func(c *client.Client) {
+		"watch": {func(ctx context.Context, c *client.Client) {
 			w := c.Bucket("default").Watch(ctx, client.WatchOptions{From: lock})
 			defer w.Close()
 			for w.Next() && len(w.Changes()) == 0 {
 			}
 		}, holds},
-		"stream":         {func(c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.AppendOp("account", 1, booked)},
-		"checked stream": {func(c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.CheckStreamOp("account", 1)},
-		"empty read":     {readNothing, client.AppendOp("account", 1, booked)},
-		"read": {func(c *client.Client) {
+		"stream":         {func(ctx context.Context, c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.AppendOp("account", 1, booked)},
+		"checked stream": {func(ctx context.Context, c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.CheckStreamOp("account", 1)},
+		"history": {func(ctx context.Context, c *client.Client) {
+			c.Bucket("default").History(ctx, "lock", client.KeyReadOptions{})
+		}, holds},
+		"read": {func(ctx context.Context, c *client.Client) {
 			for e, err := range c.Read(ctx, client.Query{Stream: "account"}) {
 				sure(e, err)
 			}
@@ -62,14 +67,13 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 	clients := map[string]*client.Client{}
 	for name, c := range cases {
 		clients[name] = r.client(io.Discard)
-		c.see(clients[name])
+		c.see(ctx, clients[name])
 	}
 	r.restore(backup)
 	if again := write(r.client(io.Discard)); again != lock {
 		t.Fatalf("the lock has revision %d, want %d again", again, lock)
 	}
 
-	readNothing(clients["empty read"]) // counts only after a refusal
 	for i, op := range []client.Op{
 		client.AppendOp("account", 1, booked), client.CheckStreamOp("account", 1), holds,
 		client.PutKeyOp("default", "lock", nil, client.PutOptions{Expected: &lock}),
@@ -85,24 +89,66 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 		t.Errorf("a producer: %v", err)
 	}
 	sure(writer.Append(ctx, "new", 0, booked))
-	sure(writer.Append(ctx, "new", 1, booked))
 	if n := strings.Count(log.String(), "moved to another epoch"); n != 1 {
 		t.Errorf("got %d warnings, want 1:\n%s", n, &log)
 	}
 	for name, c := range cases {
-		if _, err := clients[name].Commit(ctx, c.op); event.CodeOf(err) != event.CodeEpochChanged {
-			t.Errorf("before the %s: %v", name, err)
+		work := seen.Begin(ctx)
+		c.see(ctx, clients[name])
+		c.see(seen.Begin(ctx), clients[name])
+		for _, writing := range []context.Context{ctx, work} {
+			if _, err := clients[name].Commit(writing, c.op); event.CodeOf(err) != event.CodeEpochChanged || !strings.Contains(err.Error(), "make a new client") {
+				t.Errorf("after an unrelated %s: %v", name, err)
+			}
 		}
-		c.see(clients[name])
-		if _, err := clients[name].Commit(ctx, c.op); err != nil && event.CodeOf(err) != event.CodeRevisionConflict {
-			t.Errorf("after the %s: %v", name, err)
+		c.see(work, clients[name])
+		if _, err := clients[name].Commit(work, c.op); err != nil && event.CodeOf(err) != event.CodeRevisionConflict {
+			t.Errorf("after its own %s: %v", name, err)
 		}
+	}
+	sure(r.client(io.Discard).Commit(ctx, holds))
+}
+
+func TestADeciderGoesOnAfterARestoreUnlessItGetsARevision(t *testing.T) {
+	slow.Test(t)
+	r, ctx := newRestorable(t), t.Context()
+	counter := decider.Decider[int, int, int]{
+		Events:    []schema.Type{schema.Notification[int]("added")},
+		Evolve:    func(sum, n int) int { return sum + n },
+		Decide:    func(_, n int) ([]int, error) { return slices.Repeat([]int{n}, 101), nil },
+		Snapshots: "sums",
+	}
+	backup, c := r.backup(), r.client(io.Discard)
+	cached := sure(counter.Execute(ctx, c, "sum", "", 1)).Revision
+	r.restore(backup)
+	sure(counter.Execute(ctx, r.client(io.Discard), "sum", "", 2))
+	sure(counter.Load(ctx, c, "sum"))
+	stale := decider.Options{Expected: &cached}
+	if _, err := counter.Execute(ctx, c, "sum", "", 3, stale); event.CodeOf(err) != event.CodeEpochChanged {
+		t.Fatalf("a command with a cached revision: %v", err)
+	}
+	for _, options := range []decider.Options{stale, {}} {
+		attempt, _ := seen.Attempt(ctx, sure(c.Epoch(ctx)))
+		var effects managers.Effects
+		sure(counter.Prepare(attempt, c, &effects, "sum", "", 3, options))
+		_, err := c.Commit(attempt, client.CheckStreamOp("sum", effects.Appends[0].Expected))
+		if isRefused := event.CodeOf(err) == event.CodeEpochChanged; isRefused != (options.Expected != nil) {
+			t.Errorf("effects with the options %v: %v", options, err)
+		}
+	}
+	before := sure(c.Bucket("default").Put(ctx, "mark", nil, client.PutOptions{}))
+	if got := sure(counter.Execute(ctx, c, "sum", "", 4)).State; got != 101*(2+4) {
+		t.Errorf("got the sum %d, want %d", got, 101*(2+4))
+	}
+	sure(counter.Execute(ctx, c, "sum", "", 5))
+	if snapshot := sure(c.ReadKey(ctx, "sums", "sum")); snapshot.Revision <= before {
+		t.Error("no snapshot was stored")
 	}
 }
 
 func TestEarlierRevisionsAllowNoLaterOneAfterARestore(t *testing.T) {
 	slow.Test(t)
-	r, ctx := newRestorable(t), t.Context()
+	r, ctx := newRestorable(t), seen.Begin(t.Context())
 	booked := event.Event{Source: "/bank", Type: "booked"}
 	r.says(exitOK, "subscriptions create billing --from now --type order")
 	c := r.client(io.Discard)
@@ -111,6 +157,7 @@ func TestEarlierRevisionsAllowNoLaterOneAfterARestore(t *testing.T) {
 	r.says(exitOK, "events append --type booked --stream account")
 	sure(c.Stream(ctx, "account", client.ReadOptions{}))
 	sure(c.Commit(ctx, client.AppendOp("account", 1, booked), client.AppendOp("account", 2, booked)))
+	sure(c.Commit(ctx, client.CheckStreamOp("account", 3))) // the result of a commit counts as a read
 	r.says(exitOK, "events append --type booked --stream account")
 	if _, err := c.Append(ctx, "account", 4, booked); event.CodeOf(err) != event.CodeEpochChanged {
 		t.Fatalf("an append: %v", err)

@@ -199,57 +199,85 @@ func TestAGatewayGivesNoOtherPersonsAnswerAfterARestore(t *testing.T) {
 	}
 }
 
-func TestStepsAndTunnelsReadACachedRevisionAgainAfterARestore(t *testing.T) {
+func TestAfterARestoreAnAttemptMustReadTheRevisionThatItExpects(t *testing.T) {
 	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	const talk = schema.Tunnel[string, string]("talk")
-	r.says(exitOK, "subscriptions create billing --from now --type talk")
-	c := r.client(io.Discard)
-	sure(c.Epoch(ctx))
-	r.restore(r.backup())
-	// book expects a revision that it has cached, and reads the stream only in a second attempt.
-	book := func(stream string, cached event.Revision, attempt int) managers.Effects {
-		if attempt > 1 {
-			sure(c.Stream(ctx, stream, client.ReadOptions{}))
-		}
-		booked := event.Event{Type: fmt.Sprint("attempt-", attempt)}
-		return managers.Effects{Appends: []managers.Append{{Stream: stream, Expected: event.Expected(cached), Event: booked}}}
+	r.says(exitOK, "subscriptions create billing --from now --type talk --type go --type first --backoff 1ms")
+	kinds := []string{"step", "tunnel", "handler", "call"}
+	backup, c := r.backup(), r.client(io.Discard)
+	for _, stream := range kinds {
+		sure(c.Append(ctx, stream, 0, event.Event{Source: "/old", Type: "old"}))
 	}
-	step := workflows.NewStep("book", func(ctx context.Context, cached event.Revision) (int, error) {
-		*workflows.Effects(ctx) = book("step", cached, workflows.Attempt(ctx))
+	r.restore(backup)
+	// book expects the cached revision 1. Other code always reads the stream, but only a second attempt does.
+	book := func(own context.Context, stream string, attempt int) managers.Effects {
+		sure(c.Stream(ctx, stream, client.ReadOptions{}))
+		if attempt > 1 {
+			sure(c.Stream(own, stream, client.ReadOptions{}))
+		}
+		booked := event.Event{Source: "/new", Type: fmt.Sprint("attempt-", attempt)}
+		return managers.Effects{Appends: []managers.Append{{Stream: stream, Expected: 1, Event: booked}}}
+	}
+	other := r.client(io.Discard)
+	retry := workflows.StepOptions{Retry: workflows.Retry{Initial: time.Millisecond}}
+	step := workflows.NewStep("book", func(ctx context.Context, _ int) (int, error) {
+		*workflows.Effects(ctx) = book(ctx, "step", workflows.Attempt(ctx))
 		return 0, nil
-	}, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Millisecond}})
-	order := workflows.Define("order", 1, func(ctx workflows.Context, cached event.Revision) (int, error) { return step.Do(ctx, cached) })
+	}, retry)
+	var ended atomic.Pointer[context.Context]
+	call := workflows.NewStep("call", func(ctx context.Context, _ int) (int, error) {
+		ended.Store(new(context.WithoutCancel(ctx)))
+		a := book(ctx, "call", workflows.Attempt(ctx)).Appends[0]
+		_, err := other.Append(ctx, a.Stream, a.Expected, a.Event) // a new client is checked too
+		return 0, err
+	}, retry)
+	order := workflows.Define("order", 1, func(ctx workflows.Context, _ int) (int, error) {
+		if _, err := call.Do(ctx, 0); err != nil {
+			return 0, err
+		}
+		return step.Do(ctx, 0)
+	})
 	quiet := slog.New(slog.DiscardHandler)
 	runner := sure(workflows.NewRunner(workflows.Config{Logger: quiet}, order))
 	m := sure(managers.New("billing", managers.Config{Existing: true, Logger: quiet}))
-	var cached atomic.Uint64
 	managers.HandleTunnel(m, talk, func(ctx context.Context, t *managers.Tunnel[string, string]) error {
-		return t.Commit(book("tunnel", event.Revision(cached.Load()), managers.DeliveryFrom(ctx).Attempt))
+		if err := t.Commit(book(ctx, "tunnel", managers.DeliveryFrom(ctx).Attempt)); err != nil {
+			return err
+		}
+		managers.EffectsFrom(ctx).CheckStream("tunnel", 2) // the revision of its own append
+		return nil
+	})
+	managers.Handle(m, "go", func(ctx context.Context, _ int) (managers.Effects, error) {
+		return book(ctx, "handler", managers.DeliveryFrom(ctx).Attempt), nil
+	})
+	managers.Handle(m, "first", func(ctx context.Context, _ int) (managers.Effects, error) {
+		followed := managers.Append{Stream: "delivered", Expected: 1, Event: event.Event{Type: "followed"}}
+		return managers.Effects{Appends: []managers.Append{followed}}, nil
 	})
 	var working sync.WaitGroup
 	t.Cleanup(working.Wait)
 	working.Go(func() { _ = runner.Run(ctx, c) })
 	working.Go(func() { _ = m.Run(ctx, c) })
-	r.says(exitOK, "events append --type new --stream step")
-	r.says(exitOK, "events append --type new --stream tunnel")
+	for _, stream := range kinds {
+		r.says(exitOK, "events append --type new --stream "+stream)
+	}
 
-	other := r.client(io.Discard)
-	for i, want := range []string{"attempt-2", "attempt-1"} { // the second revision follows from the first append
-		cached.Store(uint64(i + 1))
-		sure(sure(order.Start(ctx, other, event.Revision(i+1), workflows.StartOptions{})).Result(ctx))
-		caller := sure(client.OpenTunnel(ctx, other, talk, "", client.TunnelOptions{Kept: true}))
-		if err := errors.Join(caller.Wait(), caller.Close()); err != nil {
-			t.Fatal(err)
-		}
-		for _, stream := range []string{"step", "tunnel"} {
-			var last string
-			for e, err := range other.Read(ctx, client.Query{Stream: stream}) {
-				last = sure(e, err).Type
-			}
-			if last != want {
-				t.Errorf("the %s's append %d comes from %s, want %s", stream, i+1, last, want)
-			}
-		}
+	r.says(exitOK, "events append --type go --stream go --data 1")
+	r.says(exitOK, "events append --type first --stream delivered --data 1")
+	sure(sure(order.Start(ctx, other, 0, workflows.StartOptions{})).Result(ctx))
+	caller := sure(client.OpenTunnel(ctx, other, talk, "", client.TunnelOptions{Kept: true}))
+	if err := errors.Join(caller.Wait(), caller.Close()); err != nil {
+		t.Fatal(err)
+	}
+	r.awaits(exitOK, "events query --stream delivered", "followed")
+	r.awaits(exitOK, "events query --stream handler", "attempt-")
+	for _, stream := range kinds {
+		r.says(exitOK, "events query --stream "+stream, "attempt-2")
+	}
+	kept := *ended.Load()
+	sure(c.Stream(kept, "call", client.ReadOptions{}))
+	if _, err := c.Commit(kept, client.CheckStreamOp("call", 2)); event.CodeOf(err) != event.CodeEpochChanged {
+		t.Errorf("with the context of an attempt that has ended: %v", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/seen"
 	"github.com/edri-io/edri/internal/worker/nodeconsumer"
 	"github.com/edri-io/edri/managers"
 )
@@ -103,22 +104,34 @@ func (m *member) work(w *worker) {
 		m.retireLocked(w)
 	}()
 	for d := range w.deliveries {
-		s := m.handle(d)
+		ctx, known := m.beginAttempt(&d.ctx, d)
+		s := m.handle(ctx, d)
 		s.Effects = completeEffects(s.Effects)
 		effects, err := encodeEffects(d, s)
 		isInNode := s.InNode.Ops() != nil
 		if isInNode {
 			effects = s.InNode.Ops()
-		} else if err == nil && m.gate == nil {
-			// Refuse effects that expect a revision from before a restore, but only for Go handlers. A handler in
-			// another language reads through its own clients, so its SDK does this check.
-			err = m.cluster.Epochs.CheckEffects(effects)
+		} else if err == nil {
+			err = m.cluster.Epochs.CheckEffects(known, effects)
 		}
+		known.End()
 		m.settle(w, d, s, m.traceEffects(d, effects, isInNode || len(s.Effects.Runs) > 0), err)
 	}
 }
 
-func (m *member) handle(d *delivery) managers.Settlement {
+// beginAttempt returns the context of an attempt. After a restore, it records the revisions that the attempt reads.
+// The delivered event is the first of them.
+func (m *member) beginAttempt(ctx context.Context, d *delivery) (context.Context, *seen.Revisions) {
+	begin := seen.Attempt
+	if m.gate != nil {
+		begin = seen.ForeignAttempt
+	}
+	ctx, known := begin(ctx, m.cluster.Epochs.MovedTo())
+	known.Saw(d.epoch, seen.Stream(d.Stream), uint64(d.Revision))
+	return ctx, known
+}
+
+func (m *member) handle(base context.Context, d *delivery) managers.Settlement {
 	if d.pause > 0 && !m.awaitRepeat(d) {
 		return managers.Settlement{Verb: managers.Nak, InNode: nodeconsumer.GiveBack()}
 	}
@@ -133,7 +146,6 @@ func (m *member) handle(d *delivery) managers.Settlement {
 		}
 		defer m.gate.Leave()
 	}
-	base := context.Context(&d.ctx)
 	if m.consumer.Await != nil {
 		base = m.consumer.Await(base, d.Delivery)
 	}

@@ -84,8 +84,9 @@ type delivery struct {
 	// The mutex does not guard these contexts. The second one is passed to the handler, and has the handler's deadline.
 	ctx, limited lazyContext
 	token        []byte
-	space        [32]byte   // backing array of token, which saves an allocation
-	span         spans.Span // the handler's tracing span, or nil
+	space        [32]byte    // backing array of token, which saves an allocation
+	epoch        event.Epoch // of the cluster that has delivered the event
+	span         spans.Span  // the handler's tracing span, or nil
 
 	lease   time.Duration
 	renewed time.Time // when the lease on the event was granted or last extended

@@ -6,7 +6,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
-	"github.com/edri-io/edri/client/internal/revisions"
 	"github.com/edri-io/edri/client/internal/rpcerr"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
@@ -119,11 +118,10 @@ func (m *member) decode(encoded [][]byte, now time.Time) ([]*delivery, *event.Er
 		if err != nil {
 			return nil, rpcerr.From(err)
 		}
-		m.cluster.Epochs.Saw(m.epoch, revisions.Stream(recorded.Stream), uint64(recorded.Revision))
 		d := &delivery{Delivery: managers.Delivery{
 			Recorded: recorded, Subscription: m.subscription, EffectKey: w.EffectKey, EventKey: w.EventKey,
 			Generation: w.Generation, Attempt: int(w.Attempt), Last: w.Last, Lease: now.Add(time.Duration(w.Lease)),
-		}, lease: time.Duration(w.Lease)}
+		}, lease: time.Duration(w.Lease), epoch: m.epoch}
 		d.token = append(d.space[:0], w.Token...) // copy the token, because the frame is not kept
 		if w.Deadline != 0 {
 			d.Deadline = time.Unix(0, w.Deadline).UTC()
@@ -162,7 +160,6 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 			continue // a duplicate answer, because the handler's result was sent twice
 		}
 		if s.Error == nil {
-			m.cluster.Epochs.SawEffects(m.epoch, d.effects)
 			m.doneLocked(d)
 			progress = true
 			continue

@@ -44,7 +44,7 @@ func TestEachReadOfAFileStartsTheTimeoutAnew(t *testing.T) {
 			}
 			return managers.Settlement{}
 		}
-		m.handle(d)
+		m.handle(&d.ctx, d)
 	})
 }
 

@@ -37,6 +37,7 @@ func (m *member) attacher(d *delivery) func(ctx, life context.Context) (*frames.
 		m.mu.Lock()
 		d.taken = true
 		m.mu.Unlock()
+		life, _ = m.beginAttempt(life, d) // package managers ends the attempt when the tunnel's handler has returned
 		return m.tunnels.Join(life, t, frames.Config{Handler: true, Ticket: request.Ticket, ReadOutput: m.tunnels.OutputReader(request)}), nil
 	}
 }

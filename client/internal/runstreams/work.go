@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/internal/format/rpcnames"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/run/runwire"
+	"github.com/edri-io/edri/internal/seen"
 )
 
 type (
@@ -172,13 +173,16 @@ func (s *workSession) Send(r run.Reply) {
 	wakeup.Send(s.wake)
 }
 
+// MovedTo implements run.RevisionGuard.
+func (s *workSession) MovedTo() event.Epoch { return s.cluster.Epochs.MovedTo() }
+
 // CheckRevisions implements run.RevisionGuard.
-func (s *workSession) CheckRevisions(effects *effect.Effects) *event.Error {
+func (s *workSession) CheckRevisions(known *seen.Revisions, effects *effect.Effects) *event.Error {
 	if !s.cluster.Epochs.Moved() {
 		return nil
 	}
 	ops, _ := runwire.EncodeEffects(effects) // Send refuses effects that cannot be encoded
-	refusal, _ := errors.AsType[*event.Error](s.cluster.Epochs.AdmitEffects(ops))
+	refusal, _ := errors.AsType[*event.Error](s.cluster.Epochs.CheckEffects(known, ops...))
 	return refusal
 }
 

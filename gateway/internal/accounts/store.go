@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/nobucket"
+	"github.com/edri-io/edri/internal/seen"
 )
 
 // Prefixes of the keys. Only Users has no secrets.
@@ -121,6 +122,7 @@ func (s Store) LogOut(ctx context.Context) error {
 // ChangePassword ends all sessions of a user, and returns the token of a new session, or
 // ErrWrong or ErrTooManyTries.
 func (s Store) ChangePassword(ctx context.Context, name, old, password string) (token string, err error) {
+	ctx = seen.Begin(ctx)
 	known, err := s.check(ctx, name, old)
 	if err != nil {
 		return "", err

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/effect"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/seen"
 )
 
 // Cluster is the part of a cluster that workers of workflows need. Package client implements it.
@@ -124,11 +125,13 @@ type Session interface {
 	Close(graceful bool)
 }
 
-// RevisionGuard is a Session whose client knows which revisions the program has read.
+// RevisionGuard is a Session whose client notices a restore. Its methods also work after the session's end.
 type RevisionGuard interface {
+	// MovedTo returns the cluster's epoch if the client has known an earlier one, and otherwise zero.
+	MovedTo() event.Epoch
 	// CheckRevisions returns epoch_changed if a step's effects expect a revision that may date from before a restore.
-	// It also works after the session's end.
-	CheckRevisions(*effect.Effects) *event.Error
+	// It gets the revisions that the step's attempt has seen.
+	CheckRevisions(*seen.Revisions, *effect.Effects) *event.Error
 }
 
 // Run names a run and describes its progress.

@@ -27,6 +27,7 @@ from ._internal.client.uploads import UploadCalls
 from ._internal.connection.batcher import Batcher
 from ._internal.connection.io_asyncio import OnLoop, PerLoop
 from ._internal.connection.refusals import decode_error
+from ._internal.connection.revisions import owned
 from ._internal.deliveries.effects import Handler
 from ._internal.deliveries.runners import Code, is_async, runner_for
 from ._internal.tunnels.caller_end import AsyncTunnel
@@ -129,10 +130,10 @@ class AsyncClient(Calls):
         return await open_tunnel(self._transport, {}, key, after, on_restart)
 
     async def _write(self, op: bytes) -> Message:
-        return await self._batcher.own().write([op])
+        return await self._batcher.own().write(owned([op]))
 
     async def _write_all(self, ops: list[bytes]) -> Message:
-        return await self._batcher.own().write(ops, plain=False)
+        return await self._batcher.own().write(owned(ops), plain=False)
 
     def _new_batcher(self) -> Batcher:
         return Batcher(self._commit_each, self._sessions)

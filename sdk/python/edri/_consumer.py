@@ -16,6 +16,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 
+from ._internal.connection import revisions
 from ._internal.connection import traces as _traces
 from ._internal.connection.batcher import Batcher
 from ._internal.deliveries.conflicts import is_final, pause_after_conflict
@@ -147,9 +148,12 @@ class Consumer:
 
     async def _attempt(self, lease: Lease, task: asyncio.Task[None], recorded: Message) -> None:
         """Calls the handler and commits its effects. It does so again after a conflict on a decider's stream."""
-        began = time.monotonic()
+        began, epoch = time.monotonic(), self._transport.epochs.current
         while True:
-            effects = await self._handle(lease, task)
+            with revisions.handling(epoch, lease.delivery.event):
+                effects = await self._handle(lease, task)
+                if self._runner.shares_client:
+                    revisions.check_returned(self._transport.epochs, effects)
             try:
                 return await self._settle(lease, {}, effects)
             except Error as error:
@@ -185,9 +189,6 @@ class Consumer:
             trace = _traces.trace_of(lease.delivery.event.attributes)
             effects = _traces.carry_in_starts(effects, trace)
         ops = [encode({"settle": {"subscription": self._subscription, **lease.held, **failure}}), *map(encode, effects)]
-        epochs = self._transport.epochs
-        if self._runner.shares_client and (refusal := epochs.refusal(epochs.current, ops)):
-            raise refusal
         while True:
             try:
                 await (self._commit([ops]) if failure else self._acks.write(ops))  # a failure must be alone
@@ -208,9 +209,7 @@ class Consumer:
 
     async def _commit(self, settlements: list[list[bytes]]) -> list[Message]:
         ops = [op for settlement in settlements for op in settlement]
-        epoch = self._transport.epochs.current
-        result = await self._transport.call("Events/Commit", with_ops({}, ops))
-        self._transport.epochs.saw_result(epoch, ops, result)
+        await self._transport.call("Events/Commit", with_ops({}, ops))
         return [{}] * len(settlements)
 
     async def _renew(self) -> None:

@@ -13,7 +13,7 @@ from datetime import datetime
 from urllib.parse import urlencode
 
 from ._internal.warnings.scope import Within
-from ._internal.connection.epochs import stream_name
+from ._internal.connection.revisions import current_seen, stream_name
 from ._errors import Error
 from ._internal.connection.http import Response
 from ._internal.connection.io import Receiver
@@ -58,15 +58,12 @@ async def read_batches(
         path = _path({**query, "cursors": True, "cursor": cursor, "limit": limit})
         try:
             with Attempt(transport, tries) as attempt:
-                first = True
                 async for events, mark in _batches(await attempt.send(path, None, _LINES, _PROGRESS_SECONDS, receiver)):
-                    if first and not events:
-                        transport.epochs.saw_empty_read(attempt.epoch, query.get("stream", ""))
-                    first = False
                     with Within(transport.scope):
                         on_mark(query.get("stream") or "the history", mark)
-                    for event in events:
-                        transport.epochs.saw(attempt.epoch, stream_name(event.stream), event.revision)
+                    if seen := current_seen.get():
+                        for event in events:
+                            seen.saw(attempt.epoch, stream_name(event.stream), event.revision)
                     cursor = mark["cursor"]
                     yield Batch(list(events), cursor)
                     ended = bool(mark.get("end"))

@@ -15,6 +15,7 @@ import base64
 from contextlib import suppress
 
 from ._errors import Error, OutcomeUnknown
+from ._internal.connection import revisions
 from ._internal.runtime.fork import Pool
 from ._internal.connection.session import Session
 from ._transport import Transport, Tries
@@ -54,7 +55,7 @@ class Sessions:
     async def _commit(self, ops: list[bytes], each: bool, tries: Tries, sent_in: Session | None = None) -> Message:
         while True:
             session = sent_in or await self._take(tries)
-            if not sent_in and (refusal := self._transport.epochs.refusal(session.epoch_hex, ops)):
+            if not sent_in and (refusal := revisions.refusal(self._transport.epochs, session.epoch_hex, ops)):
                 self._idle.own().append(session)
                 raise refusal
             try:
@@ -65,7 +66,7 @@ class Sessions:
                 result = await self._fence(session, error, tries)
             else:
                 self._release(session)
-            self._transport.epochs.saw_result(session.epoch_hex, ops, result)
+            revisions.saw_result(session.epoch_hex, ops, result)
             return result
 
     async def close(self) -> None:

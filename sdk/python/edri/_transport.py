@@ -14,6 +14,7 @@ from ._internal.checks.releases import is_before
 from ._internal.warnings.scope import PROCESS, Scope
 from ._internal.connection.distance import Chooser, least_patience
 from ._internal.connection.epochs import Epochs
+from ._internal.connection.revisions import saw_answer
 from ._errors import Error, NodeTooOld, OutcomeUnknown
 from ._internal.connection.http import Response, request
 from ._internal.connection.io import IO, UNLIMITED, Connection, Receiver
@@ -89,7 +90,7 @@ class Transport:
                     with Attempt(self, tries) as attempt:
                         response = await attempt.send("/edri.v1." + procedure, body, _HEADERS.get(procedure, _JSON), wait)
                         answer: Message = json.loads(await response.read())
-                        self.epochs.saw_answer(attempt.epoch, procedure, body, answer)
+                        saw_answer(attempt.epoch, procedure, body, answer)
                         return answer
             except Error as error:
                 await self.back_off(tries, error)

@@ -1,10 +1,12 @@
 """Cursors, and the numbers that a client holds across a restore."""
 
 import asyncio
+import contextvars
 from contextlib import closing
 
 import edri
 from harness import AsyncCase, Case, control
+from test_decider import Account, Deposited, Withdraw, accounts
 
 
 class Batches(Case):
@@ -61,43 +63,91 @@ class Restore(AsyncCase):
         both = batching.put("lock", 1, expected=lock), batching.put("new", 1, expected=0)
         refused, revision = await asyncio.gather(*both, return_exceptions=True)
         self.assertEqual(refused.code, "epoch_changed")
-        await batching.put("new", 2, expected=revision)
+        self.assertIn("make a new client", refused.message)
+        self.assertGreater(revision, lock)
 
-        writer.put("lock", 1, expected=writer.get("lock").revision)
-        lock = reader.put("lock", 2, expected=next(reader.entries("lock")).revision)
-        with closing(waiter.watch(key="lock", start=lock)) as changes:
-            waiter.put("lock", 3, expected=next(changes).revision)
-        writer.append("account", self.event(), expected=list(writer.read("account"))[-1].revision)
+        # Each kind of read finds the cached number again, but the write may come from other code.
+        self.assertEqual(writer.get("lock").revision, lock)
+        self.assertEqual(next(writer.entries("lock")).revision, lock)
+        with closing(writer.watch(key="lock", start=lock)) as changes:
+            self.assertEqual(next(changes).revision, lock)
+        self.assertEqual([event.revision for event in writer.read("account")], [1])
+        for op in stale:
+            with self.fails("epoch_changed"):
+                writer.commit(op)
+        other.put("lock", 1, expected=lock)
 
-        self.assertEqual(list(waiter.read("account", start=1000)), [])
-        with self.fails("epoch_changed"):  # an empty read counts only after a refusal
-            waiter.append("account", self.event(), expected=2)
-        self.assertEqual(list(waiter.read("account", start=1000)), [])
-        waiter.append("account", self.event(), expected=2)
+    async def test_an_attempt_may_expect_only_what_it_has_read(self):
+        url, token = control("/restore").split()
+        client, blocking = self.connect_async(url, token=token), self.connect(url, token=token)
+        lock = self.write(blocking)
+        await client.get("lock")
+        control("/restore")
+        other = self.connect(url, token=token)
+        self.assertEqual(self.write(other), lock)
+        holds, current = edri.Check("lock", expected=lock), edri.CheckStream("account", 1)
+        outside = contextvars.copy_context()
+        outcomes, contexts = asyncio.Queue(), []
 
-        other.append("account", self.event())
-        self.assertEqual(len(list(waiter.read("account", limit=1))), 1)
-        unseen = edri.Append("account", self.event(), expected=4)
-        with self.fails("epoch_changed"):  # it has seen only earlier revisions
-            waiter.commit(unseen)
+        async def watch():
+            changes = client.watch(key="lock", start=lock)
+            await changes.__anext__()
+            await changes.aclose()
 
-        attempts = asyncio.Queue()
+        async def drain(items):
+            return [item async for item in items]
+
+        cases = {
+            "get": (lambda: client.get("lock"), holds),
+            "list": (lambda: drain(client.entries("lock")), holds),
+            "watch": (watch, holds),
+            "read": (lambda: drain(client.read("account")), current),
+            "load": (lambda: accounts.load(client, "bank"), edri.CheckStream("bank", 1)),
+        }
 
         async def handle(delivery):
-            attempts.put_nowait(delivery.attempt)
-            return [unseen]
+            read, op = cases[delivery.event.data]
+            await outside.run(asyncio.ensure_future, read())
+            if delivery.attempt == 1:
+                with self.fails("epoch_changed"):
+                    other.commit(op)  # a new client is checked too
+                return [op]
+            await read()
+            # The writes of other code share its requests.
+            both = await asyncio.gather(client.commit(op), outside.run(asyncio.ensure_future, client.commit(op)), return_exceptions=True)
+            await client.delete("own", expected=await client.put("own", 1))
+            contexts.append(contextvars.copy_context())
+            outcomes.put_nowait((delivery.attempt, both[1].code, isinstance(both[0], int)))
+            return [op]
 
-        await batching.subscribe("stale", types="go")
-        other.append("go", edri.Event("go"))
+        other.append("bank", Deposited(1))
+        other.subscribe("stale", types="go", backoff=[0.01])
         with self.assertLogs("edri") as logs:
-            member = asyncio.ensure_future(batching.consume("stale", handle))
+            member = asyncio.ensure_future(client.consume("stale", handle))
             try:
-                while await asyncio.wait_for(attempts.get(), 30) < 2:
-                    pass
+                for name in cases:
+                    other.append("go", edri.Event("go", name))
+                    self.assertEqual(await asyncio.wait_for(outcomes.get(), 30), (2, "epoch_changed", True), name)
+                self.assertEqual(await client.wait_handled("stale"), [])
             finally:
                 member.cancel()
                 await asyncio.gather(member, return_exceptions=True)
-        self.assertIn("may mean another state", "".join(logs.output))
+        self.assertEqual(sum("in the same attempt" in line for line in logs.output), len(cases))
+        contexts[0].run(blocking.get, "lock")
+        with self.fails("epoch_changed"):  # the attempt has ended
+            contexts[0].run(blocking.commit, holds)
+
+    def test_a_decider_goes_on_unless_it_gets_a_revision(self):
+        url, token = control("/restore").split()
+        client = self.connect(url, token=token)
+        cached = client.append("bank", Deposited(5)).revision
+        control("/restore")
+        self.assertEqual(self.connect(url, token=token).append("bank", Deposited(100)).revision, cached)
+        list(client.read("bank"))
+        accounts.load(client, "bank")
+        with self.fails("epoch_changed"):
+            accounts.execute(client, "bank", Withdraw(1), expected=cached)
+        self.assertEqual(accounts.execute(client, "bank", Withdraw(1)).state, Account(99))
 
     async def test_deleting_a_subscription_under_a_member_warns(self):
         await self.aio.subscribe(self.name, types=self.name)

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import os
-import subprocess
+import contextvars
 from contextlib import closing
 from functools import partial
 from itertools import islice
@@ -17,9 +16,10 @@ cache: dict[str, str] = {}  # the type of the last event that was read of each s
 
 
 def book(url: str, token: str, stream: str, revision: int, attempt: int) -> list[edri.Append]:
-    """Trusts the cache, except in a retry after the restore. It reads with a client that has never seen another epoch."""
-    if stream not in cache or (attempt > 1 and cache[stream] == "old"):
-        with closing(edri.Client([url], token=token)) as client:
+    """Trusts the cache, except in a retry. It reads with a client that has never seen another epoch."""
+    with closing(edri.Client([url], token=token)) as client:
+        contextvars.Context().run(list, client.read(stream))  # other code of the program reads too
+        if stream not in cache or attempt > 1:
             cache[stream] = list(client.read(stream))[-1].type
     report = edri.Append("reports", edri.Event(stream, cache[stream]))
     return [edri.Append(stream, edri.Event("booked"), expected=revision), report]
@@ -44,6 +44,7 @@ def new_app(url: str, token: str) -> edri.App:
     @app.tunnel("tunnel", types="tunnel", backoff=[0.01])
     async def commit(revision: int, tunnel: edri.HandlerTunnel) -> None:
         await tunnel.commit(*await asyncio.to_thread(book, url, token, "tunnel", revision, tunnel.delivery.attempt))
+        await tunnel.commit(edri.CheckStream("tunnel", revision + 1))  # the revision of its own append
 
     @app.tunnel("ending", types="ending", backoff=[0.01])
     async def end(revision: int, tunnel: edri.HandlerTunnel) -> list[edri.Append]:
@@ -61,18 +62,16 @@ def new_app(url: str, token: str) -> edri.App:
 
 
 class RestoredWorker(AsyncCase):
-    def append_elsewhere(self, type: str, *streams: str) -> None:
-        """Writes in another process, so that this one does not learn the revisions."""
-        env = {**os.environ, "EDRI_URL": self.url, "EDRI_TOKEN": self.token, "EDRI_TOKEN_FILE": "", "EDRI_TLS": ""}
+    def append(self, type: str, *streams: str) -> None:
+        client = self.connect(self.url, token=self.token)
         for stream in streams:
-            command = [os.environ["EDRI_TEST_CLI"], "events", "append", "--stream", stream, "--type", type]
-            subprocess.run(command, env=env, check=True, capture_output=True, stdin=subprocess.DEVNULL)
+            client.append(stream, edri.Event(type))
 
     def book_all(self, revision: int) -> dict[str, object]:
         """Has each kind of work append an event after a revision, and returns the types that they have read."""
         client = self.connect(self.url, token=self.token)
         position = client.append("go", edri.Event("go", revision)).position
-        with closing(client.follow("reports", start=position)) as reports:  # a read of their streams would count for the worker
+        with closing(client.follow("reports", start=position)) as reports:
             first = next(reports)  # so the worker is connected
             client.start("order", revision)
             for kind in "tunnel", "ending":
@@ -83,17 +82,16 @@ class RestoredWorker(AsyncCase):
     def restore_under_worker(self) -> None:
         self.assertEqual(self.book_all(1), dict.fromkeys(KINDS, "old"))
         control("/restore")
-        self.append_elsewhere("new", *KINDS, *KINDS)
+        self.append("new", *KINDS, *KINDS)
         self.assertEqual(self.book_all(2), dict.fromkeys(KINDS, "new"))
-        # The revisions of the worker's own appends, and of a delivered event, need no read.
-        self.assertEqual(self.book_all(3), dict.fromkeys(KINDS, "new"))
-        self.append_elsewhere("first", "delivered")
+        # The revision of a delivered event needs no read.
+        self.append("first", "delivered")
         client = self.connect(self.url, token=self.token)
         self.assertEqual(client.wait_handled("delivered", timeout=60), [])
         self.assertEqual([event.type for event in client.read("delivered")], ["first", "followed"])
 
-    async def test_effects_need_a_revision_that_was_read_since_the_restore(self) -> None:
+    async def test_effects_need_a_revision_that_the_same_attempt_has_read(self) -> None:
         self.url, self.token = control("/restore").split()
-        self.append_elsewhere("old", *KINDS)
+        self.append("old", *KINDS)
         async with new_app(self.url, self.token).lifespan():
             await asyncio.to_thread(self.restore_under_worker)

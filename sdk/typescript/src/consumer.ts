@@ -4,6 +4,7 @@
 // any other together with its effects.
 
 import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/promises";
+import { checkedAttempt } from "./connection/revisions.js";
 import { Batcher } from "./connection/batcher.js";
 import { isFinal, pauseAfterConflict } from "./deliveries/conflicts.js";
 import { failure, handle, isDeliberate } from "./deliveries/effects.js";
@@ -81,7 +82,8 @@ export class Consumer<T> {
     const held = { position: event.position, token };
     // After the handler, the settlement ends the lease, and reports its own failure.
     let handling = true;
-    const { judge } = this.transport;
+    const { judge, epochs } = this.transport;
+    const epoch = epochs.current;
     const time = { began: performance.now() };
     if (event.attributes.httpfiles) onProgress.set(lost.signal, () => (time.began = performance.now()));
     const stopRenewing = this.#renew(held, Number(lease) / 1e6, time, (why) => {
@@ -94,7 +96,8 @@ export class Consumer<T> {
       await this.#attempt(held, lost.signal, time, async (isRepeat) => {
         if (isRepeat) delivery.event = decodeRecorded<T>(recorded); // the handler may have changed it
         handling = true;
-        const effects = await handle(this.subscription, this.handler, delivery, keys, judge).finally(() => {
+        const call = () => handle(this.subscription, this.handler, delivery, keys, judge);
+        const effects = await checkedAttempt(epochs, epoch, delivery.event, call).finally(() => {
           handling = false;
           slot.returned();
         });
@@ -136,14 +139,10 @@ export class Consumer<T> {
   /** Throws if the cluster refuses the effects. */
   async #settle(settle: Message, effects: Message[]): Promise<void> {
     const ops = [{ settle: { subscription: this.subscription, ...settle } }, ...effects];
-    const { epochs } = this.transport;
-    const epoch = epochs.current;
-    const refusal = epochs.refusal(effects);
-    if (refusal) throw refusal;
     for (;;) {
       try {
         if (!effects.length && !settle.verb) await this.#acks.add(ops[0]);
-        else epochs.sawResult(epoch, ops, await this.transport.call("Events/Commit", { ops }));
+        else await this.transport.call("Events/Commit", { ops });
         return;
       } catch (error) {
         const own = (error instanceof EdriError && error.violations.get(0)) || error;

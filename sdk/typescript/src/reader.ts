@@ -3,6 +3,7 @@
 // Behind a proxy, an answer that was cut may end like a whole one. So a read ends only when a cursor
 // says "end".
 
+import { currentSeen } from "./connection/revisions.js";
 import { EdriError } from "./errors.js";
 import { fromJSON } from "./values/exact-json.js";
 import { type Transport, Tries } from "./transport.js";
@@ -49,17 +50,13 @@ export async function* readBatches<T>(
     if (left !== Infinity) parameters.set("limit", String(left));
     try {
       const options = { tries, waitMs: progressMs, signal, headers: { "Edri-Mark-End": "true" } };
-      let first = true;
       for await (const [events, mark] of batches(transport.attempt(`/v1/events?${parameters}`, undefined, options))) {
-        if (first && stream && !events.length) transport.epochs.sawEmptyRead(options.tries.epoch, stream);
-        first = false;
         const headline = `read of ${stream ?? "the history"}`;
         if (mark.warning && onWarning) onWarning(mark.warning);
         else if (mark.warning) warn(transport.judge, "deleted-events", mark.warning, { headline });
         for (const warning of mark.where_warnings ?? []) warn(transport.judge, "unmatched-field", warning, { headline });
-        for (const event of events) {
-          transport.epochs.sawStream(options.tries.epoch, event.edristream, Number(event.edrirevision));
-        }
+        const seen = currentSeen();
+        if (seen) for (const event of events) seen.sawStream(options.tries.epoch, event.edristream, Number(event.edrirevision));
         signal?.throwIfAborted();
         yield { events: events.map((event) => decode<T>(event)), cursor: mark.cursor };
         parameters.set("cursor", mark.cursor);

@@ -8,6 +8,7 @@
 // was executed, the fence gets its result. Otherwise the fence uses the sequence, and the commit can
 // never be executed.
 
+import { refusal, sawResult } from "./connection/revisions.js";
 import { EdriError, hasCode, OutcomeUnknown } from "./errors.js";
 import { encode, keptErrors, type Session } from "./connection/session.js";
 import { type Transport, Tries } from "./transport.js";
@@ -46,11 +47,10 @@ export class Sessions {
   protected async execute(ops: Message[], each: boolean, tries: Tries, sentIn?: Session): Promise<Message> {
     for (;;) {
       const session = sentIn ?? (await this.take(tries));
-      const { epochs } = this.transport;
-      const refusal = !sentIn && epochs.refusal(ops);
-      if (refusal) {
+      const refused = !sentIn && refusal(this.transport.epochs, session.epochHex, ops);
+      if (refused) {
         this.#idle.push(session);
-        throw refusal;
+        throw refused;
       }
       let result;
       try {
@@ -60,7 +60,7 @@ export class Sessions {
         if (!tries.inDoubt && hasCode(error, "session_expired", "epoch_changed")) continue;
         result = await this.#fence(session, error, tries);
       }
-      epochs.sawResult(session.epochHex, ops, result);
+      sawResult(session.epochHex, ops, result);
       return result;
     }
   }

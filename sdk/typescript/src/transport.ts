@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Chooser, leastPatienceMs } from "./connection/distance.js";
 import { Epochs } from "./connection/epochs.js";
+import { currentSeen } from "./connection/revisions.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { toJSON } from "./values/exact-json.js";
 import type { Judge } from "./warnings/judge.js";
@@ -75,7 +76,7 @@ export class Transport {
         const headers = { "Content-Type": "application/json", ...options.headers };
         const text = await join(this.attempt("/edri.v1." + procedure, body, { ...options, tries, headers }));
         const answer = JSON.parse(text);
-        this.epochs.sawAnswer(tries.epoch, procedure, request, answer);
+        currentSeen()?.sawAnswer(tries.epoch, procedure, request, answer);
         return answer;
       } catch (error) {
         if (error instanceof SyntaxError) tries.inDoubt = true;

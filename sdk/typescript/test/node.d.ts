@@ -32,6 +32,7 @@ declare module "node:fs/promises" {
 
 declare module "node:async_hooks" {
   export class AsyncLocalStorage<T> {
+    static snapshot(): <R>(call: () => R) => R;
     run<R>(store: T, call: () => R): R;
     getStore(): T | undefined;
     disable(): void;

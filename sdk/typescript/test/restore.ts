@@ -1,8 +1,13 @@
 // Cursors, and the numbers that a client holds across a restore.
 import { deepEqual, match, rejects } from "node:assert/strict";
-import type { Client, Op } from "edri";
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { Client, Handler, Op } from "edri";
+import { accounts } from "../examples/bank.js";
 import { control, range, take, test } from "./harness.js";
 import "./restore-workers.js";
+
+const changed = { code: "epoch_changed" };
+const deposited = (cents: number) => ({ type: "account.deposited.v2", data: { cents } });
 
 test("a cursor continues a read", async (t) => {
   const stream = t.name;
@@ -40,7 +45,6 @@ test("numbers from before a restore are refused", async (t) => {
   await control("/restore");
   deepEqual(await write(other), expected);
 
-  const changed = { code: "epoch_changed" };
   const stale: Op[] = [
     { op: "append", stream: "account", event: t.event(), expected: 1 },
     { op: "checkStream", stream: "account", expected: 1 },
@@ -55,40 +59,79 @@ test("numbers from before a restore are refused", async (t) => {
   await other.subscribe("idle", { types: ["none"] });
   await rejects(waiter.waitHandled("idle", expected), changed);
 
-  const [revision] = await Promise.all([writer.put("new", 1), rejects(writer.put("lock", 1, { expected }), changed)]);
-  await writer.put("new", 2, { expected: revision });
+  await Promise.all([writer.put("new", 1, { expected: 0 }), rejects(writer.put("lock", 1, { expected }), /make a new client/)]);
 
-  await writer.put("lock", 1, { expected: (await writer.get("lock"))?.revision });
-  const [listed] = await take(reader.entries("lock"));
-  const start = await reader.put("lock", 2, { expected: listed.revision });
-  const [watched] = await take(waiter.watch("lock", { start }), 1);
-  await waiter.put("lock", 3, { expected: watched.revision });
-  const [read] = await take(writer.read({ stream: "account" }));
-  await writer.append("account", t.event(), { expected: read.revision });
+  // Each kind of read finds the cached number again, but the write may come from other code.
+  deepEqual((await writer.get("lock"))?.revision, expected);
+  deepEqual((await take(writer.entries("lock")))[0].revision, expected);
+  deepEqual((await take(writer.watch("lock", { start: expected }), 1))[0].revision, expected);
+  deepEqual((await take(writer.read({ stream: "account" }))).length, 1);
+  for (const op of stale) await rejects(writer.commit([op]), changed);
+  await other.put("lock", 1, { expected });
+});
 
-  // An empty read counts only after a refusal.
-  const afterSnapshot = async () => {
-    deepEqual(await take(waiter.read({ stream: "account", start: 1000 })), []);
-    await waiter.append("account", t.event(), { expected: 2 });
-  };
-  await rejects(afterSnapshot(), changed);
-  await afterSnapshot();
-
-  // Earlier revisions do not count, and a handler's effects are refused too.
-  await other.append("account", t.event());
-  await take(waiter.read({ stream: "account", limit: 1 }));
-  const unseen: Op = { op: "append", stream: "account", event: t.event(), expected: 4 };
-  await rejects(waiter.commit([unseen]), changed);
-  await waiter.subscribe("stale", { types: ["go"] });
-  await other.append("go", { ...t.event(), type: "go" });
+test("after a restore, an attempt may expect only what it has read", async (t) => {
+  const [servers, token] = (await control("/restore")).split(" ");
+  const warnings: string[] = [];
+  const client = t.connect({ servers, token, warn: (warning) => warnings.push(warning) });
+  const expected = await client.put("lock", "mine");
+  await control("/restore");
+  const other = t.connect({ servers, token });
+  deepEqual(await other.put("lock", "theirs"), expected);
+  await other.append("bank", deposited(1));
+  const holds: Op = { op: "check", key: "lock", expected };
+  const current: Op = { op: "checkStream", stream: "bank", expected: 1 };
+  const cases: [() => Promise<unknown>, Op][] = [
+    [() => client.get("lock"), holds],
+    [() => take(client.entries("lock")), holds],
+    [() => take(client.watch("lock", { start: expected }), 1), holds],
+    [() => take(client.read({ stream: "bank" })), current],
+    [() => accounts.load(client, "bank"), current],
+  ];
+  const outside = AsyncLocalStorage.snapshot();
+  let inEndedAttempt = outside;
+  const passed: string[] = [];
+  await other.subscribe("stale", { types: ["go"], backoffMs: [10] });
   const stop = new AbortController();
-  const handle = () => {
-    stop.abort();
-    return [unseen];
+  const handle: Handler<number> = async ({ event, attempt }) => {
+    const [read, op] = cases[event.data];
+    await outside(read);
+    if (attempt === 1) {
+      await rejects(other.commit([op]), changed); // a new client is checked too
+    } else {
+      await read();
+      // The writes of other code share its requests.
+      await Promise.all([client.commit([op]), rejects(outside(() => client.commit([op])), changed)]);
+      await client.delete("own", { expected: await client.put("own", 1) });
+      inEndedAttempt = AsyncLocalStorage.snapshot();
+    }
+    passed.push(`${event.data}/${attempt}`);
+    return [op];
   };
-  await waiter.consume("stale", handle, { signal: stop.signal });
+  const member = client.consume("stale", handle, { signal: stop.signal });
+  t.cleanups.push(
+    () => member,
+    () => stop.abort(),
+  );
+  for (const data of cases.keys()) await other.waitHandled("stale", (await other.append("go", { type: "go", data })).position);
+  deepEqual(passed, range(cases.length).flatMap((i) => [`${i}/1`, `${i}/2`]));
   match(warnings.join(), /attempt 1 failed/);
-  deepEqual((await take(other.read({ stream: "account" }))).length, 4);
+  await inEndedAttempt(async () => {
+    await client.get("lock");
+    await rejects(client.commit([holds]), changed);
+  });
+});
+
+test("a decider goes on after a restore, unless it gets a revision", async (t) => {
+  const [servers, token] = (await control("/restore")).split(" ");
+  const client = t.connect({ servers, token });
+  const { revision: expected } = await client.append("bank", deposited(5));
+  await control("/restore");
+  await t.connect({ servers, token }).append("bank", deposited(100));
+  await take(client.read({ stream: "bank" }));
+  await accounts.load(client, "bank");
+  await rejects(accounts.execute(client, "bank", { type: "Withdraw", cents: 1 }, { expected }), changed);
+  deepEqual((await accounts.execute(client, "bank", { type: "Withdraw", cents: 1 })).state, { balance: 99 });
 });
 
 test("deleting a subscription under a member warns", async (t) => {

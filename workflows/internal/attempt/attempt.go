@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/run"
 	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/seen"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/internal/worker/middleware"
 	"github.com/edri-io/edri/managers"
@@ -103,10 +104,12 @@ func (a *attempt) execute() {
 	if spans.On() {
 		ctx, span = a.startSpan(ctx)
 	}
+	ctx, known := seen.Attempt(ctx, a.worker.Session.MovedTo())
+	defer known.End()
 	out, err := a.call(context.WithValue(ctx, contextKey{}, a))
 	if err == nil {
 		a.warnIfShutDown()
-		err = cmp.Or(a.checkNesting(out), a.complete())
+		err = cmp.Or(a.checkNesting(out), a.complete(known))
 	}
 	err = a.stopAtRefusal(err)
 	if cause := context.Cause(ctx); err != nil && cause != nil && errors.Is(err, ctx.Err()) {

@@ -11,13 +11,14 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/internal/seen"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows/internal/machine"
 )
 
 // complete prepares a successful step's commit. It stores the step's output, fills in defaults such as
 // event ids in the effects, and checks the effects.
-func (a *attempt) complete() error {
+func (a *attempt) complete(known *seen.Revisions) error {
 	if err := a.finishOutput(); err != nil {
 		return err
 	}
@@ -77,7 +78,7 @@ func (a *attempt) complete() error {
 		}
 	}
 	if a.foreign == nil && machine.HasEffects(e) { // an SDK in another language checks its own revisions
-		if refusal := a.worker.Session.CheckRevisions(e); refusal != nil {
+		if refusal := a.worker.Session.CheckRevisions(known, e); refusal != nil {
 			return machine.RefusedEffects(refusal)
 		}
 	}

@@ -11,6 +11,7 @@ import type { Client } from "../client.js";
 import { nameOf } from "../operations/event-types.js";
 import { hasCode } from "../errors.js";
 import { settingsOf } from "../connection/client-settings.js";
+import { currentSeen, newSeen, type Seen, within } from "../connection/revisions.js";
 import * as rules from "../checks/options.js";
 import { callback, checked, listOf, optional, shape, text } from "../checks/rules.js";
 import { Tries } from "../connection/tries.js";
@@ -76,10 +77,16 @@ export function decider<State, Command extends { type: string }, Event extends A
   const definition = { ...options, code, guard: new InitialGuard(options.initial) };
 
   return {
-    load: async (client, stream) => (await load(client, definition, checked(text, stream, "stream of a decider"))).result(),
+    load: async (client, stream) => {
+      const name = checked(text, stream, "stream of a decider");
+      return (await within(newLoad(client), () => load(client, definition, name))).result();
+    },
     execute: async (client, ...rest) => execute(client, definition, newRequest(client, ...rest)),
     prepare: (client, effects, ...rest) =>
-      inTurn(effects, async () => (await prepare(client, definition, effects, newRequest(client, ...rest), false)).result()),
+      inTurn(effects, async () => {
+        const request = newRequest(client, ...rest);
+        return (await within(newLoad(client, request), () => prepare(client, definition, effects, request, false))).result();
+      }),
     given: (...past) => ({ when: (command) => tryOut(definition, past, command) }),
   };
 }
@@ -109,6 +116,13 @@ async function inTurn<T>(effects: unknown, call: () => Promise<T>): Promise<T> {
   return turn;
 }
 
+const hasRevision = (request?: Request<unknown>) => typeof request?.expected === "number" && request.expected > 0;
+
+/** After a restore, a load allows the caller's writes, unless the caller has a revision that may be from before the restore. */
+function newLoad(client: Client, request?: Request<unknown>): Seen | undefined {
+  return newSeen(settingsOf(client).transport.epochs.current, hasRevision(request) ? undefined : currentSeen());
+}
+
 async function execute<State, Command, Event extends AggregateEvent>(
   client: Client,
   definition: Definition<State, Command, Event>,
@@ -117,15 +131,18 @@ async function execute<State, Command, Event extends AggregateEvent>(
   const tries = new Tries(settingsOf(client).transport.timeoutMs);
   for (let pauseMs = 2; ; pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
     const effects: Op[] = [];
+    const seen = newLoad(client, request);
     try {
-      const aggregate = await prepare(client, definition, effects, request, true);
+      const aggregate = await within(seen, () => prepare(client, definition, effects, request, true));
       if (effects.length) {
-        aggregate.position = await client.commit(effects);
-        await aggregate.saveDueSnapshot();
+        aggregate.position = await within(hasRevision(request) ? currentSeen() : seen, () => client.commit(effects));
+        await within(seen, () => aggregate.saveDueSnapshot());
       }
       return aggregate.result();
     } catch (error) {
       const cause = causeOf(error);
+      // No load makes the caller's revision valid.
+      if (effects.length > 0 && hasRevision(request) && hasCode(cause, "epoch_changed")) throw error;
       const isOutdated = hasCode(cause, "epoch_changed") || (effects.length > 0 && hasCode(cause, "revision_conflict"));
       if (!isOutdated || tries.leftMs === 0) throw error;
     }

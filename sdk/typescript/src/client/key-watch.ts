@@ -1,5 +1,6 @@
 // Watches of keys that resume at another node, without gaps or repeats.
 
+import { currentSeen } from "../connection/revisions.js";
 import { checkBucket, listKeys } from "./buckets.js";
 import { envelope, messages, streamType } from "../connection/envelopes.js";
 import { hasCode } from "../errors.js";
@@ -44,7 +45,7 @@ class Watch {
     for await (const { changes = [], epoch } of this.#messages(place, new Tries(Infinity), signal)) {
       for (const change of changes) {
         signal.throwIfAborted();
-        this.transport.epochs.sawKey(epoch, this.#bucket, change);
+        currentSeen()?.sawKey(epoch, this.#bucket, change);
         yield decodeChange(change);
       }
     }

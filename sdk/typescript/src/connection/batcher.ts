@@ -5,6 +5,7 @@
 // the commits that must wait share requests. Commits of different rounds run in parallel.
 
 import { setImmediate } from "node:timers";
+import { own } from "./revisions.js";
 import type { Outcome } from "./commit-many.js";
 import { EdriError, hasCode, NoToken } from "../errors.js";
 import { refuseClient } from "../runtime/guards.js";
@@ -45,6 +46,7 @@ export class Batcher {
   }
 
   #write(ops: Message[], plain: boolean): Promise<Message> {
+    own(ops);
     return new Promise((resolve, reject) => {
       const write = { ops, plain, targets: ops.flatMap(targetsOf), bytes: sum(ops, bytesOf), resolve, reject };
       const round = this.#joinRound();

@@ -3,6 +3,7 @@
 // A request may have several commits with consecutive sequences. The cluster executes none of them before
 // its predecessor, so they keep their order. A commit that may have been executed keeps its sequence.
 
+import { refusal, sawResult } from "./revisions.js";
 import { OutcomeUnknown } from "../errors.js";
 import { decodeError, doubtful } from "../server.js";
 import { encode, type Session } from "./session.js";
@@ -26,7 +27,7 @@ export class SharingSessions extends Sessions {
     const tries = new Tries(this.transport.timeoutMs);
     return this.inTurn(async () => {
       const session = await this.take(tries);
-      const sent = takeWhile(commits, (ops) => !this.transport.epochs.refusal(ops));
+      const sent = takeWhile(commits, (ops) => !refusal(this.transport.epochs, session.epochHex, ops));
       const outcomes = sent.length > 1 ? await this.#sendMany(session, sent, tries) : [];
       if (tries.inDoubt) session.reserved = session.done + sent.length;
       this.release(session, outcomes.length);
@@ -53,7 +54,7 @@ export class SharingSessions extends Sessions {
     const known = takeWhile(answers, isResult);
     tries.inDoubt ||= answers.slice(known.length).some((a) => isResult(a) || doubtful.includes(a.error.code));
     return known.map((result, i) => {
-      this.transport.epochs.sawResult(session.epochHex, commits[i], result);
+      sawResult(session.epochHex, commits[i], result);
       return result.error ? { error: decodeError(result.error) } : { result };
     });
   }

@@ -6,7 +6,7 @@ import { check, type Defined, parse, type RequestType } from "../operations/even
 import { hasEffects } from "../operations/returned-effects.js";
 import { milliseconds } from "../values/duration.js";
 import { givesUp, handle, isDeliberate, reasonOf } from "../deliveries/effects.js";
-import { seenInProcess, streamName } from "../connection/epochs.js";
+import { newSeen, within } from "../connection/revisions.js";
 import { Problem, Reject, Retry } from "../errors.js";
 import type { Subscriber } from "./definitions.js";
 import { toJSON } from "../values/exact-json.js";
@@ -72,22 +72,22 @@ export class Deliveries {
       },
     };
     if (progress) onProgress.set(delivery.signal, () => send(toJSON({ progress: { id } })));
-    if (tunnel) running.tunnel = new HandlerTunnel(id, delivery, tunnel, send, this.judge, this.link.epoch);
-    const revisions = seenInProcess.get(this.link.epoch);
-    revisions?.saw(streamName(delivery.event.stream), delivery.event.revision);
+    const seen = newSeen(this.link.epoch);
+    seen?.sawStream(seen.epoch, delivery.event.stream, delivery.event.revision);
+    if (tunnel) running.tunnel = new HandlerTunnel(id, delivery, tunnel, send, this.judge, seen);
     try {
       const inner = handlerOf(this.#subscribers.get(subscription), this.judge, running.tunnel);
       const handler = wrapHandler(this.around, subscription, inner);
       if (running.tunnel) {
         const writes = new Writes(this.judge);
-        writes.add(((await handler(delivery)) ?? []) as Write[]);
+        writes.add(((await within(seen, () => handler(delivery))) ?? []) as Write[]);
         await running.tunnel.sent();
         const fields = await writes.fields();
-        revisions?.checkEffects(fields);
+        seen?.checkEffects(fields);
         send(checkLine(toJSON({ ack: { id, ...fields } })));
       } else {
-        const ops = await handle(subscription, handler, delivery, { generation }, this.judge);
-        revisions?.checkOps(ops);
+        const ops = await within(seen, () => handle(subscription, handler, delivery, { generation }, this.judge));
+        seen?.checkOps(ops);
         // The number of an unrecorded request is too large for a JavaScript number.
         for (const { respond } of ops) if (respond) respond.request = raw.edriposition;
         send(checkLine(toJSON({ ack: { id, ops: ops.length ? ops : undefined } })));
@@ -99,6 +99,7 @@ export class Deliveries {
         this.judge.warn(`edri: delivery ${effectId}: attempt ${attempt} failed`, error);
       send(JSON.stringify(answer));
     }
+    seen?.end();
     if (this.#running.get(id) === running) this.#running.delete(id);
   }
 

@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import type { Client } from "../client.js";
 import { register, settingsOf } from "../connection/client-settings.js";
-import { seenInProcess } from "../connection/epochs.js";
+import { newSeen, type Seen, within } from "../connection/revisions.js";
 import { describe, type EdriError, Failure, Reject, Retry } from "../errors.js";
 import { canceled, encodeFailure, encodeValue } from "../operations/failures.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
@@ -172,7 +172,7 @@ export class Attempts {
     // A refusal would come after the step's side effect, so a run with older rules keeps its tolerance.
     const judge = { ...this.judge, toleratesLoss: hasOlderRules(message) };
     const writes = new Writes(judge);
-    const { epoch } = this.link;
+    const seen = newSeen(this.link.epoch);
     kept.effectId = effectId;
     let hasReturned = false;
     let output: OutputWriter | undefined;
@@ -206,7 +206,7 @@ export class Attempts {
       },
     });
     try {
-      const value = await this.#call(message, attempt);
+      const value = await within(seen, () => this.#call(message, attempt));
       takesOutput = false;
       if (output) writes.add([await output.finish()]);
       const effects = await writes.fields();
@@ -216,7 +216,7 @@ export class Attempts {
         refuseResult(`step ${name} returns effects, which would not be committed: pass them to attempt.commit, or wrap them in an object if they are data`);
       }
       if (message.rules) checkValue(value, `result of step ${name}`, { ...judge, refuse: refuseResult });
-      checkRevisions(epoch, effects);
+      checkRevisions(seen, effects);
       kept.result = succeeded(value, effects);
     } catch (thrown) {
       takesOutput = false;
@@ -229,6 +229,7 @@ export class Attempts {
         kept.result ??= failed(thrown instanceof Failure ? thrown : describe(thrown));
       }
     }
+    seen?.end();
     kept.ended = performance.now();
     if (kept.beatTimer !== undefined) this.#beat(kept);
     this.#report(kept);
@@ -318,9 +319,9 @@ function isAbort(error: unknown, reason: unknown, depth = maxCauses): boolean {
 }
 
 /** Fails the attempt as the cluster's refusal would, if its effects expect a revision that may be from before a restore. */
-function checkRevisions(epoch: string, effects: Message): void {
+function checkRevisions(seen: Seen | undefined, effects: Message): void {
   try {
-    seenInProcess.get(epoch)?.checkEffects(effects);
+    seen?.checkEffects(effects);
   } catch (error) {
     const { code, detail, message } = error as EdriError;
     throw new Failure("edri.refused", `the effects of the step cannot be committed: ${message}`, { details: { code, message: detail } });

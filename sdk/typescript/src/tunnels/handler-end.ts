@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { check, type Defined, type Messages, parse } from "../operations/event-types.js";
-import { seenInProcess } from "../connection/epochs.js";
+import type { Seen } from "../connection/revisions.js";
 import { EdriError, Problem, Reject } from "../errors.js";
 import type { ServedConversation, TunnelCommitOptions } from "./conversation.js";
 import { fromJSON, toJSON } from "../values/exact-json.js";
@@ -62,7 +62,7 @@ export class HandlerTunnel implements ServedConversation {
     { kept = false, next = 1, sent = 0 }: Message,
     private readonly write: (line: string) => void,
     private readonly judge: Judge,
-    private readonly epoch: string,
+    private readonly seen?: Seen,
   ) {
     ({ event: this.event, attempt: this.attempt, effectId: this.effectId, signal: this.signal } = delivery);
     this.kept = kept;
@@ -146,7 +146,7 @@ export class HandlerTunnel implements ServedConversation {
     return this.#enqueue(async () => {
       for (const reply of replies) await check(this.#messages.output, reply, "the reply");
       const fields = await writes.fields();
-      seenInProcess.get(this.epoch)?.checkEffects(fields);
+      this.seen?.checkEffects(fields);
       return checkLine(toJSON({ commit: { id: this.id, read, replies: frames, ...fields } }));
     });
   }

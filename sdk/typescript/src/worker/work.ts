@@ -7,7 +7,7 @@ import { Client } from "../client.js";
 import { Copies } from "../workflows/copies.js";
 import { Deliveries, handlerOf } from "../handlers/members.js";
 import { milliseconds } from "../values/duration.js";
-import { noteMove } from "../connection/epochs.js";
+import { restoredEpochs } from "../connection/epochs.js";
 import { EdriError } from "../errors.js";
 import { judgeOfClient, settingsOf } from "../connection/client-settings.js";
 import type { Judge } from "../warnings/judge.js";
@@ -36,8 +36,7 @@ export async function work(options: WorkOptions): Promise<void> {
   const { workflows = [], handlers = [] } = options;
   if (workflows.length + handlers.length === 0) throw new TypeError("work needs a workflow or a handler");
   const client = options.client ?? new Client(only(rules.client, options));
-  const { judge, transport } = settingsOf(client);
-  if (!options.client) transport.epochs.isOfWorker = true;
+  const { judge } = settingsOf(client);
   judge.silence = ofOptions.silence;
   if (workflows.length > 0) await checkRuntime();
   const signals = options.signal ? undefined : onSignals();
@@ -87,8 +86,9 @@ async function serve(client: Client, options: WorkOptions, subscriptions: Subscr
   };
   const onHello = (epoch: string = link.epoch) => {
     if (link.epoch && epoch !== link.epoch) {
-      noteMove(epoch);
-      judge.warn("edri: the worker's cluster was restored or replaced", new EdriError("epoch_changed", "its code must read streams and keys again"));
+      restoredEpochs.add(epoch);
+      const rule = new EdriError("epoch_changed", "each attempt must read the revisions that it expects");
+      judge.warn("edri: the worker's cluster was restored or replaced", rule);
       // The backup may have the limits of an earlier deploy.
       setLimits(queues.byName);
     }

@@ -13,6 +13,7 @@ from ..._transport import Tries
 from ..._values import Attribute
 from ..checks.options import checked
 from ..connection.io import finish
+from ..connection.revisions import Seen, current_seen, new_seen, within
 from .aggregate import Aggregate, Rules
 from .commands import Request, prepare
 from .load import load
@@ -62,7 +63,12 @@ class Decider(Generic[S, In, E]):
 
         Raises Error "compacted" if an event that it needs was deleted.
         """
-        return _run(client, lambda calls: load(self._rules, calls, stream))
+
+        async def call(calls: Calls) -> Aggregate[S]:
+            with within(_new_load(calls)):
+                return await load(self._rules, calls, stream)
+
+        return _run(client, call)
 
     @overload
     def execute(
@@ -161,8 +167,10 @@ class Decider(Generic[S, In, E]):
         if not isinstance(effects, list):
             raise TypeError(f"effects of prepare is {effects!r:.80}: pass the list that your handler returns")
 
-        def call(calls: Calls) -> Awaitable[Aggregate[S]]:
-            return prepare(self._rules, calls, effects, Request(stream, command, id, attributes, correlation, expected), commits=False)
+        async def call(calls: Calls) -> Aggregate[S]:
+            request = Request(stream, command, id, attributes, correlation, expected)
+            with within(_new_load(calls, expected)):
+                return await prepare(self._rules, calls, effects, request, commits=False)
 
         return _run(client, call)
 
@@ -174,14 +182,21 @@ class Decider(Generic[S, In, E]):
         tries, pause = Tries(calls._transport.timeout), 0.002
         while True:
             effects: list[Any] = []
+            seen = _new_load(calls, request.expected)
             try:
-                aggregate = await prepare(self._rules, calls, effects, request, commits=True)
+                with within(seen):
+                    aggregate = await prepare(self._rules, calls, effects, request, commits=True)
                 if effects:
-                    aggregate.position = await calls.commit(*effects)
-                    await aggregate._save_due_snapshot()
+                    with within(current_seen.get() if request.expected else seen):
+                        aggregate.position = await calls.commit(*effects)
+                    with within(seen):
+                        await aggregate._save_due_snapshot()
                 return aggregate
             except Error as error:
-                is_outdated = cause_of(error) == "epoch_changed" or (effects and cause_of(error) == "revision_conflict")
+                if cause_of(error) == "epoch_changed":
+                    is_outdated = not (effects and request.expected)  # no load makes the caller's revision valid
+                else:
+                    is_outdated = bool(effects) and cause_of(error) == "revision_conflict"
                 if not is_outdated or tries.left() <= 0:
                     raise
             await calls._transport.io.sleep(pause * random.uniform(0.5, 1))
@@ -207,6 +222,11 @@ class Scenario(Generic[In, E]):
         aggregate = self._rules.new_aggregate("test")
         self._rules.add(aggregate, self._rules.encode(self._past), {})
         return aggregate
+
+
+def _new_load(calls: Calls, expected: int | None = None) -> Seen | None:
+    """After a restore, a load allows the caller's writes, unless the caller has a revision that may be from before the restore."""
+    return new_seen(calls._transport.epochs.current, None if expected else current_seen.get())
 
 
 def _run(client: object, call: Callable[[Calls], Awaitable[Aggregate[S]]]) -> Aggregate[S] | Awaitable[Aggregate[S]]:

@@ -25,6 +25,7 @@ from ..._values import (
 from ..checks.options import checked, or_any
 from ..connection import traces
 from ..connection.commit_many import SharingSessions
+from ..connection.revisions import owned
 from ..operations.event_types import Types, definition, type_name, type_names
 from ..operations.failures import decode_problem
 from ..operations.idempotency import digest
@@ -49,12 +50,12 @@ class Base:
 
     async def _write(self, op: bytes) -> Message:
         """Commits one operation, and returns its edri.v1.OpResult."""
-        result: Message = (await self._sessions.commit([op]))["results"][0]
+        result: Message = (await self._sessions.commit(owned([op])))["results"][0]
         return result
 
     async def _write_all(self, ops: list[bytes]) -> Message:
         """Commits operations atomically, and returns their edri.v1.CommitResult."""
-        return await self._sessions.commit(ops)
+        return await self._sessions.commit(owned(ops))
 
     async def _execute(self, op: Op | Message) -> Message:
         encoded = op if isinstance(op, dict) else encode_op(op, self._source)

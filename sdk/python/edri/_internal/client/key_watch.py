@@ -11,7 +11,7 @@ from ..._errors import Error
 from ..._transport import Attempt, Transport, Tries, encode
 from ..._values import Entry, Message, decode_entry
 from ..connection.envelopes import envelope, take_message
-from ..connection.epochs import key_name
+from ..connection.revisions import current_seen, key_name
 from ..connection.open_watches import Ended, Lifetime
 
 # A node tells a watch its position at least this often.
@@ -72,8 +72,8 @@ class KeyWatch:
                 await self._check_bucket(tries)
             async for epoch, message in messages:
                 for change in message.get("changes", []):
-                    name = key_name(self._keys["bucket"], change.get("key", ""))
-                    self._transport.epochs.saw(epoch, name, int(change.get("revision", 0)))
+                    if seen := current_seen.get():
+                        seen.saw(epoch, key_name(self._keys["bucket"], change.get("key", "")), int(change.get("revision", 0)))
                     yield _decode_change(change)
         finally:
             await messages.aclose()

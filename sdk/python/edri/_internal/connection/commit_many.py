@@ -16,6 +16,7 @@ from ..._sessions import MAX_SESSIONS, Sessions
 from ..._transport import Tries
 from ..._values import Message
 from .refusals import DOUBTFUL, decode_error
+from .revisions import refusal, saw_result
 from .session import Session
 
 # The cluster gives these instead of a commit's result.
@@ -37,7 +38,7 @@ class SharingSessions(Sessions):
             if len(commits) == 1:
                 return [await self._commit(commits[0], False, tries)]
             session = await self._take(tries)
-            sent = list(takewhile(lambda ops: not self._transport.epochs.refusal(session.epoch_hex, ops), commits))
+            sent = list(takewhile(lambda ops: not refusal(self._transport.epochs, session.epoch_hex, ops), commits))
             outcomes = await self._send_many(session, sent, tries) if sent else []
             if tries.in_doubt:
                 session.reserved = session.done + len(sent)
@@ -63,7 +64,7 @@ class SharingSessions(Sessions):
             return []
         outcomes: list[Message | Exception] = []
         for ops, result in zip(commits, takewhile(_is_result, results)):
-            self._transport.epochs.saw_result(session.epoch_hex, ops, result)
+            saw_result(session.epoch_hex, ops, result)
             outcomes.append(decode_error(result["error"]) if "error" in result else result)
         if any(_is_result(result) or result["error"]["code"] in DOUBTFUL for result in results[len(outcomes) :]):
             tries.in_doubt = True

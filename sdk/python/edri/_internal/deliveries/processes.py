@@ -20,7 +20,7 @@ from multiprocessing.connection import Connection
 from queue import SimpleQueue
 
 from ..._values import Message
-from ..connection.epochs import seen_in_process
+from ..connection.epochs import restored_epochs
 from ..operations.delayed import test_clusters
 from .effects import Delivery, Failed, encode_failure, is_deliberate
 from .runners import Code, OnThreads
@@ -86,7 +86,7 @@ class _Child:
             with theirs:
                 process.start()
             self._process, self._ready = process, False
-            self._restores = len(seen_in_process)
+            self._restores = len(restored_epochs)
 
     def await_ready(self, lost: threading.Event) -> None:
         """A slow start is never killed: its successor would be as slow."""
@@ -101,7 +101,7 @@ class _Child:
             self._ready = True
 
     def handle(self, delivery: Delivery) -> list[Message]:
-        if self._restores != len(seen_in_process):  # the process may have cached revisions from before a restore
+        if self._restores != len(restored_epochs):  # the process may have cached revisions from before a restore
             self._process.kill()
             self._process.join()
         self._replace_if_dead()

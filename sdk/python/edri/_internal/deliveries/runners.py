@@ -17,6 +17,7 @@ from ..._transport import logger
 from ..._values import Message
 from ..connection import traces
 from ..connection.io_asyncio import complete
+from ..connection.revisions import Seen, current_seen
 from ..warnings.scope import PROCESS, Scope, Within
 from .effects import Delivery, Effects
 from .middleware import Middleware, Work, await_within, call_within
@@ -67,9 +68,12 @@ class Code:
         span.end()
         return traces.carry_in_events(begun, span.trace, traces.trace_of(delivery.event.attributes))
 
-    def begin_on_thread(self, delivery: Delivery) -> Any:
+    def begin_on_thread(self, delivery: Delivery, seen: Seen | None = None) -> Any:
         """Is like begin. Each event gets context variables of its own, as an attempt of a step does."""
-        return contextvars.Context().run(self.begin, delivery)
+        context = contextvars.Context()
+        if seen:
+            context.run(current_seen.set, seen)
+        return context.run(self.begin, delivery)
 
     def _begin(self, delivery: Delivery) -> Any:
         effects = Effects(self.subscription, delivery, self.returns_data)
@@ -160,7 +164,8 @@ class OnThreads(Runner):
             self._add_thread()
 
     async def run(self, delivery: Delivery) -> list[Message]:
-        return await self.code.end(delivery, await self._submit(delivery, lambda: self.code.begin_on_thread(delivery)))
+        begin = partial(self.code.begin_on_thread, delivery, current_seen.get())
+        return await self.code.end(delivery, await self._submit(delivery, begin))
 
     def close(self) -> None:
         for _ in range(self._count):

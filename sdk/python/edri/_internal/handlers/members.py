@@ -23,7 +23,7 @@ from ..._servers import Server
 from ..._transport import Transport, Tries, encode, logger
 from ..._values import Message
 from ..client.subscribe import OrderingKeyBlocked
-from ..connection.epochs import seen_in_process, stream_name
+from ..connection.revisions import handling
 from ..connection.io import Blocking, finish
 from ..connection.io_asyncio import OnLoop
 from ..deliveries.effect_ids import Keys
@@ -158,7 +158,6 @@ class Members(Part):
 
     async def _fetch(self) -> None:
         transport = Transport(self._servers, _CALL_SECONDS, OnLoop())
-        transport.epochs.is_of_worker = True
 
         async def consume(handler: Declared) -> None:
             runner, version = self._runners[handler.subscription], handler.settings.get("version", 0)
@@ -207,7 +206,7 @@ class Members(Part):
         delivery = Delivery(event, message["attempt"], message["effectId"], _keys=keys, subscription=name)
         if message.get("progress"):
             delivery._on_progress.append(lambda: outbox.send("progress", {"id": message["id"]}))
-        tunnel = HandlerTunnel(outbox, message, delivery, self._wire.epoch) if "tunnel" in message else None
+        tunnel = HandlerTunnel(outbox, message, delivery) if "tunnel" in message else None
         with Within(self._scope):
             task = asyncio.create_task(self._answer(message, outbox, handler, delivery, tunnel))
         self._jobs[message["id"]] = _Job(task, delivery, tunnel)
@@ -228,23 +227,23 @@ class Members(Part):
         self, message: Message, outbox: Outbox, handler: Declared, delivery: Delivery, tunnel: HandlerTunnel | None
     ) -> None:
         id, runner = message["id"], self._runners[handler.subscription]
-        if revisions := seen_in_process.get(self._wire.epoch):
-            revisions.saw(stream_name(delivery.event.stream), delivery.event.revision)
         try:
-            if tunnel:
-                handling = await_within(runner.code.middleware, runner.code.work(delivery), lambda: handler.call(delivery, tunnel))
-                line = await _serve(id, tunnel, handling)
-                tunnel._check_attempt()
-            elif handler.tunnels:
-                raise Reject("the handler serves tunnels, but the event opens none")
-            elif message.get("mayDecline") and runner.is_full():
-                line = await self._decline(id, handler)
-            else:
-                self._declining.discard(handler.subscription)
-                ops = await runner.run(delivery)
-                if revisions and runner.shares_client:
-                    revisions.check_ops(ops)
-                line = encode({"ack": {"id": id, "ops": ops} if ops else {"id": id}}) + b"\n"
+            with handling(self._wire.epoch, delivery.event) as seen:
+                if tunnel:
+                    tunnel._seen = seen
+                    serving = await_within(runner.code.middleware, runner.code.work(delivery), lambda: handler.call(delivery, tunnel))
+                    line = await _serve(id, tunnel, serving)
+                    tunnel._check_attempt()
+                elif handler.tunnels:
+                    raise Reject("the handler serves tunnels, but the event opens none")
+                elif message.get("mayDecline") and runner.is_full():
+                    line = await self._decline(id, handler)
+                else:
+                    self._declining.discard(handler.subscription)
+                    ops = await runner.run(delivery)
+                    if seen and runner.shares_client:
+                        seen.check_ops(ops)
+                    line = encode({"ack": {"id": id, "ops": ops} if ops else {"id": id}}) + b"\n"
             if len(line) > MAX_LINE_BYTES:
                 raise Reject(f"too_large: the effects have {len(line)} bytes, and the limit is {MAX_LINE_BYTES}")
         except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001 (it fails the attempt)

@@ -17,7 +17,7 @@ from ..._transport import logger
 from ..._values import Message
 from ..._version import __version__
 from ..connection.distance import REVIEW_SECONDS, Chooser
-from ..connection.epochs import note_move
+from ..connection.epochs import restored_epochs
 from ..connection.io import Blocking
 from ..connection.node_monitor import watching
 from ..warnings.scope import Scope, Within
@@ -260,8 +260,8 @@ class Link:
             raise ConnectionError("the worker's host is older than edri 0.7.0: upgrade the nodes and hosts")
         epoch = hello.get("epoch", self._epoch)
         if self._epoch and epoch != self._epoch:
-            logger.warning("the worker's cluster was restored or replaced: its code must read streams and keys again")
-            note_move(epoch)
+            logger.warning("the worker's cluster was restored or replaced: each attempt must read the revisions that it expects")
+            restored_epochs.add(epoch)
             for part in self._parts:
                 part.restored()
         self._epoch = self._wire.epoch = epoch

@@ -23,7 +23,7 @@ from ..._values import Message
 from ..checks.options import checked
 from ..client.blobs import run_of_step, step_canceled
 from ..connection import traces
-from ..connection.epochs import seen_in_process
+from ..connection.revisions import Seen, current_seen, new_seen
 from ..deliveries.effects import Reject, Retry, has_effects, retry_delay
 from ..deliveries.middleware import Middleware, Work, await_within, call_within
 from ..host.app_parts import MAX_LINE_BYTES, Outbox, Part, Wire
@@ -79,7 +79,7 @@ class Attempt:
         self._name = step.get("name", "")
         self.memo: Any = step.get("memo")
         """The memo of the run, or None."""
-        self._epoch = ""
+        self._seen: Seen | None = None
         self._origin: Message | None = step.get("origin")
         self._sender: OutputSender | None = None
         self._client: StepClient | None = None
@@ -221,9 +221,9 @@ class Attempt:
             effects = self._encode_effects() if self._effects else b""
         except Exception as error:  # noqa: BLE001
             return self._refuse(describe(error) if isinstance(error, Unsendable) else f"{what}: {describe(error)}")
-        if self._effects and (revisions := seen_in_process.get(self._epoch)):
+        if self._effects and self._seen:
             try:
-                revisions.check_effects({kind: map(from_json, items) for kind, items in self._effects.items()})
+                self._seen.check_effects({kind: map(from_json, items) for kind, items in self._effects.items()})
             except Error as refusal:
                 details = {"code": refusal.code, "message": refusal.message}
                 return self._fail(Failure("edri.refused", f"the effects of the step cannot be committed: {refusal}", details))
@@ -289,6 +289,8 @@ class Attempt:
         return f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}{options}'.encode()
 
     def _finish(self, result: bytes) -> None:
+        if self._seen:
+            self._seen.end()
         with self._lock:
             self._result, self._ended, self._effects, self._task = result, time.monotonic(), {}, None
             self._has_returned = True
@@ -391,7 +393,7 @@ class Attempts(Part):
         begun._raises = step._origin.raises if step else ()
         begun._scope = self._wire.scope.of_run(is_older_run=not message.get("defaults"))
         begun._non_retryable = step._options.get("retry", {}).get("nonRetryable", ()) if step else ()
-        begun._epoch = self._wire.epoch
+        begun._seen = new_seen(self._wire.epoch)
         begun._sender = self._sender
         begun._client = self._client
         begun._code = step._code if step else None
@@ -416,6 +418,7 @@ class Attempts(Part):
         run_of_step.set(begun.run)
         step_canceled.set(begun.canceled)
         set_scope(begun._scope)
+        current_seen.set(begun._seen)
         function = partial(step._call, arguments, begun._has_earlier_rules)
         try:
             with begun._span():
@@ -446,6 +449,7 @@ class Attempts(Part):
         run_of_step.set(begun.run)
         step_canceled.set(begun.canceled)
         set_scope(begun._scope)
+        current_seen.set(begun._seen)
         begun._task = asyncio.current_task()
         try:
             if begun.canceled.is_set():

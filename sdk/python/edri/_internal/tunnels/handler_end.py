@@ -12,7 +12,7 @@ from ..._errors import Error
 from ..._ops import Append, CheckStream, Delete, Op, Put
 from ..._values import Message
 from ..checks.options import checked
-from ..connection.epochs import seen_in_process
+from ..connection.revisions import Seen
 from ..deliveries.effects import Delivery, Reject
 from ..host.app_parts import MAX_LINE_BYTES, Outbox, encode_line
 from ..host.effects import worker_effects
@@ -28,9 +28,9 @@ class HandlerTunnel(End):
     resumed is true if an earlier attempt has committed output.
     """
 
-    def __init__(self, outbox: Outbox, deliver: Message, delivery: Delivery, epoch: str) -> None:
+    def __init__(self, outbox: Outbox, deliver: Message, delivery: Delivery) -> None:
         super().__init__()
-        self._epoch = epoch
+        self._seen: Seen | None = None  # only after a restore
         place = deliver["tunnel"]
         self.delivery = delivery
         """Of the opening event."""
@@ -158,9 +158,9 @@ class HandlerTunnel(End):
 
     def _encode_effects(self, ops: Iterable[Op]) -> Message:
         effects = worker_effects(ops)
-        if revisions := seen_in_process.get(self._epoch):
+        if self._seen:
             try:
-                revisions.check_effects(effects)
+                self._seen.check_effects(effects)
             except Error as refusal:
                 self._refusal = refusal
                 raise

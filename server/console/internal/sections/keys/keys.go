@@ -45,9 +45,9 @@ func Add(catalog *ui.Catalog) {
 			return ui.WithFlags(shell.Edri("kv del", a.Get("key")), a, "bucket", "revision").String()
 		},
 		Do: func(v *ui.Visit, a url.Values) (ui.Outcome, error) {
-			seen, err := revisionSeen(a)
+			ctx, seen, err := expectSeen(v, a)
 			if err == nil {
-				_, err = v.Client.Bucket(a.Get("bucket")).Delete(v.Ctx, a.Get("key"), client.DeleteOptions{Expected: &seen})
+				_, err = v.Client.Bucket(a.Get("bucket")).Delete(ctx, a.Get("key"), client.DeleteOptions{Expected: &seen})
 			}
 			return ui.Outcome{Text: "Deleted " + a.Get("key") + "."}, err
 		},
@@ -107,6 +107,7 @@ func loadKeys(v *ui.Visit) (any, error) {
 
 type keyPage struct {
 	Bucket, Key string
+	Epoch       event.Epoch      // to which the revisions belong
 	Now         *client.KeyEntry // nil: the key does not exist now
 	Changes     []keyChange      // the newest first
 	Cut         bool             // there were earlier changes
@@ -122,6 +123,10 @@ type keyChange struct {
 func loadKey(v *ui.Visit) (any, error) {
 	p := keyPage{Bucket: cmp.Or(v.Params.Get("bucket"), "default"), Key: v.Params.Get("key")}
 	v.Title = p.Key
+	var err error
+	if p.Epoch, err = v.Client.Epoch(v.Ctx); err != nil {
+		return nil, err
+	}
 	b := v.Client.Bucket(p.Bucket)
 	now, missing := b.Get(v.Ctx, p.Key, client.KeyReadOptions{})
 	if missing == nil {
@@ -208,15 +213,6 @@ func survivesEditing(value []byte) bool {
 		!bytes.ContainsFunc(value, func(r rune) bool { return !unicode.IsPrint(r) && r != '\n' && r != '\t' })
 }
 
-// revisionSeen returns the revision that the reader saw. Without it, a change could overwrite another change.
-func revisionSeen(a url.Values) (event.Position, error) {
-	if _, err := ui.Required(a, "revision"); err != nil {
-		return 0, err
-	}
-	n, err := ui.NumberOf(a, "revision")
-	return event.Position(n), err
-}
-
 func putCommand(a url.Values) string {
 	c := shell.Edri("kv put", cmp.Or(a.Get("key"), "KEY"))
 	if value := a.Get("value"); len(value) > 200 || strings.ContainsAny(value, "\n\x00") {
@@ -228,7 +224,7 @@ func putCommand(a url.Values) string {
 }
 
 func putKey(v *ui.Visit, a url.Values) (ui.Outcome, error) {
-	seen, err := revisionSeen(a)
+	ctx, seen, err := expectSeen(v, a)
 	if err != nil {
 		return ui.Outcome{}, err
 	}
@@ -244,6 +240,6 @@ func putKey(v *ui.Visit, a url.Values) (ui.Outcome, error) {
 		}
 		o.TTL = cmp.Or(o.TTL, client.NoTTL)
 	}
-	revision, err := v.Client.Bucket(a.Get("bucket")).CompareAndSet(v.Ctx, a.Get("key"), seen, value, o)
+	revision, err := v.Client.Bucket(a.Get("bucket")).CompareAndSet(ctx, a.Get("key"), seen, value, o)
 	return ui.Outcome{Text: fmt.Sprintf("%s is at revision %s.", a.Get("key"), show.Number(revision)), Go: show.Link("key", "bucket", a.Get("bucket"), "key", a.Get("key"))}, err
 }
