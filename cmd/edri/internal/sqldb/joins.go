@@ -31,6 +31,7 @@ type queryPlan struct {
 	rereads int // the wide reads of the cluster that happen for each row of an outer loop
 	indexes int // that SQLite builds
 	bounds  int // the conditions that keep rows out of the reads
+	lines   []string
 }
 
 // joinPlanner makes these additions to one statement.
@@ -49,7 +50,19 @@ func (j *joinPlanner) speedUpJoins(sql string, comparisons []flow.Comparison) st
 	if better, ok := j.planOf(hinted); ok && better.rereads < plan.rereads && !j.storesAdditions(hinted) {
 		sql, plan = hinted, better
 	}
-	return j.addFences(sql, plan)
+	return j.dropUnusedHints(j.addFences(sql, plan))
+}
+
+// dropUnusedHints removes the hints without which the plan is the same. An equality gets a hint for each side, but only the
+// inner table looks rows up. SQLite would compute the other hint for each pair of rows that match.
+func (j *joinPlanner) dropUnusedHints(sql string, plan queryPlan) string {
+	for _, query := range j.keyQueries[:min(len(j.keyQueries), maxTrials)] {
+		trial := strings.Replace(sql, query.hints, " ", 1)
+		if without, ok := j.planOf(trial); ok && slices.Equal(without.lines, plan.lines) {
+			sql = trial
+		}
+	}
+	return sql
 }
 
 func (j *joinPlanner) planOf(sql string) (plan queryPlan, ok bool) {
@@ -57,6 +70,7 @@ func (j *joinPlanner) planOf(sql string) (plan queryPlan, ok bool) {
 	repeats := map[string]bool{} // by the id of a line: its next child runs many times
 	for _, row := range rows {
 		id, parent, detail := row[0], row[1], row[3]
+		plan.lines = append(plan.lines, detail)
 		word, _, _ := strings.Cut(detail, " ")
 		repeats[id] = word == "CORRELATED" || repeats[parent] && !slices.Contains([]string{"MATERIALIZE", "SCALAR", "LIST"}, word)
 		if name, ok := strings.CutPrefix(detail, "CO-ROUTINE "); ok && fillsIndex(rows, parent, name) {
@@ -161,7 +175,7 @@ func (j *joinPlanner) hintsFor(sql string, own, other tokens) (hints string) {
 	if err != nil || slices.ContainsFunc(code, func(in flow.Instruction) bool { return in.Op == "AggStep" }) {
 		return ""
 	}
-	j.keyQueries = append(j.keyQueries, keyQuery{query, len(columns)})
+	j.keyQueries = append(j.keyQueries, keyQuery{query, len(columns), hints})
 	return hints
 }
 
@@ -185,7 +199,7 @@ func (t token) isName() bool {
 }
 
 // addFences tries each view and subquery, and keeps the fences by which the plan gains.
-func (j *joinPlanner) addFences(sql string, plan queryPlan) string {
+func (j *joinPlanner) addFences(sql string, plan queryPlan) (string, queryPlan) {
 	statements, _ := split(sql)
 	tables := statements[0].fenceable()
 	tail := len(sql) // the text before this offset has no fence
@@ -206,7 +220,7 @@ func (j *joinPlanner) addFences(sql string, plan queryPlan) string {
 			}
 		}
 	}
-	return sql
+	return sql, plan
 }
 
 // fenceable returns the subqueries, and the names that may be views, in the places of tables.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -242,5 +243,15 @@ func TestAJoinContinuesItsAttemptToKeepRows(t *testing.T) {
 		if rows := f.db.Rows(); i == 0 && rows > inner+1000 {
 			t.Errorf("read %d rows of a table with %d", rows, inner)
 		}
+	}
+}
+
+func TestAJoinKeepsOnlyTheHintThatItsPlanUses(t *testing.T) {
+	f := setup(t, Config{})
+	f.want("select 1", "1")
+	planner := joinPlanner{db: f.db}
+	sql := planner.speedUpJoins("select 1 from events o left join events p on p.data->>'order' = o.data->>'order'", nil)
+	if !strings.Contains(sql, "p.data match") || strings.Contains(sql, "o.data match") {
+		t.Errorf("got %s, want a hint for p and none for o", sql)
 	}
 }

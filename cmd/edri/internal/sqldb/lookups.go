@@ -99,6 +99,7 @@ func (z zone) keyOf(value any) string {
 type keyQuery struct {
 	sql        string
 	parameters int
+	hints      string // the statement's conditions that name this query
 }
 
 // hint asks for the rows that have a key.
