@@ -19,6 +19,7 @@ func (s *statement) analyze(sql string) (string, error) {
 		return "", err
 	}
 	s.sources = sources{db: s.db, live: map[string]*source{}, stored: map[[3]int]*storedColumn{}, computed: map[*flow.Origin]*source{}}
+	s.excerptPaths = s.db.excerptPathsOf(s.words, code)
 	s.withViews = s.wordsWithViews()
 	sql, s.uses = s.collator().collate(sql, s.collator().usesOf(code))
 	for _, c := range s.uses.Comparisons {

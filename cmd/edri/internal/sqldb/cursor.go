@@ -38,9 +38,10 @@ type cursor[R any] struct {
 	conditions []condition
 	hints      []hint
 
-	more   bool
-	row    R
-	values []any // of the row; nil until SQLite asks
+	more    bool
+	row     R
+	values  []any // of the row; nil until SQLite asks
+	excerpt excerpt
 }
 
 // Filter begins a read with a plan of table.BestIndex.
@@ -166,15 +167,27 @@ func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
 		return nil
 	}
 	if c.values[n] == nil {
-		c.values[n] = c.table.db.zone.sqlValue(c.table.columns[n].value(&c.row))
-		if text, ok := c.values[n].(rawText); ok && c.table.columns[n].declared == jsonType {
-			if plain := filter.WithPlainStrings(text); !bytes.Equal(plain, text) {
-				c.values[n] = rawText(plain) // so that a search does not depend on the producer's escapes
-			}
-		}
-		c.sources[n].meet(c.values[n])
+		c.values[n] = c.valueOf(n)
 	}
 	return setResult(ctx, c.values[n])
+}
+
+// valueOf returns a column of the row as SQLite gets it, and shows it to the checks.
+func (c *cursor[R]) valueOf(n int) any {
+	column := &c.table.columns[n]
+	value := c.table.db.zone.sqlValue(column.value(&c.row))
+	text, isText := value.(rawText)
+	if isText && column.declared == jsonType {
+		if plain := filter.WithPlainStrings(text); !bytes.Equal(plain, text) {
+			text = plain // so that a search does not depend on the producer's escapes
+			value = text
+		}
+	}
+	c.sources[n].meet(value)
+	if column.name == c.table.excerpted && c.excerpt.write(c.statement, c.table.rowID(&c.row), text) {
+		return &c.excerpt
+	}
+	return value
 }
 
 // sqlValue turns a time into a text. An empty string and the zero time become nil.
@@ -212,6 +225,8 @@ func setResult(ctx sqlite3.Context, value any) error {
 		if v != nil {
 			ctx.ResultBlob(v)
 		}
+	case *excerpt:
+		ctx.ResultBlob(*v)
 	case error:
 		return v
 	}

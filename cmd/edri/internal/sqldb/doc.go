@@ -16,4 +16,5 @@
 //  7. A time without an offset shows the clock of one zone, in columns, comparisons and functions alike (zone.go).
 //  8. The additions that speed up a join change no result (joins.go).
 //  9. A path finds the same value as in SQLite, which decides all unusual cases (documents.go).
+//  10. An excerpt stands for the data of an event only if nothing but ->> and json_extract can read it (excerpts.go).
 package sqldb

@@ -44,7 +44,10 @@ func (ds *documents) isValid(text []byte) bool { return ds.of(text).valid }
 // find is a faster findWithSQLite for the usual cases. The value is valid until the next call. If sure is false, SQLite may
 // have another result: it reads more than strict JSON, refuses deep nesting, and writes objects and arrays without white space.
 func (ds *documents) find(text []byte, steps []pathStep) (value []byte, sure bool) {
-	d := ds.of(text)
+	return ds.findIn(ds.of(text), steps)
+}
+
+func (ds *documents) findIn(d *document, steps []pathStep) (value []byte, sure bool) {
 	if !d.valid {
 		return nil, false
 	}

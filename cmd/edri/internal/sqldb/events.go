@@ -36,7 +36,7 @@ func eventsTable(scans *scans, seen *documents) *table[encodedEvent] {
 		return other
 	}
 	return &table[encodedEvent]{
-		name: "events", ordered: true, size: 1e7, read: readEvents, keeps: keepsEvents,
+		name: "events", ordered: true, size: 1e7, read: readEvents, keeps: keepsEvents, excerpted: "data",
 		rowID: func(e *encodedEvent) int64 { return int64(scans.of(*e).Position) },
 		bytes: func(e *encodedEvent) int { return len(*e) },
 		clone: slices.Clone[encodedEvent],

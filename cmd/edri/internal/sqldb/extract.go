@@ -48,13 +48,13 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 		return nil
 	}
 	known := s.pathOf(path)
-	text, err := s.db.find(document, path, known.steps)
+	text, err := s.find(document, path, known)
 	if err != nil {
 		return err
 	}
 	known.found = known.found || len(text) > 0
 	if !known.found {
-		known.missed(document)
+		s.missed(known, document)
 	}
 	switch {
 	case len(text) == 0 || text[0] == 'n':
@@ -75,24 +75,35 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 			known.source.meet(string(unquoted))
 		}
 	case !setNumber(ctx, borrow(text), known.source):
-		s.blame(document.Text())
+		s.blame(textOf(document))
 		s.fail(s.mistake(path.Text(), fmt.Sprintf("the number %.60s has too many digits for SQLite", text),
 			"-> keeps its text, for decimal_sum, decimal_mul and decimal_cmp; cast(... -> ... as real) rounds it"))
 	}
 	if from := known.source; from != nil && len(from.examples) > 0 && from.examples[len(from.examples)-1].document == "" {
-		from.examples[len(from.examples)-1].document = document.Text()
+		from.examples[len(from.examples)-1].document = textOf(document)
 	}
 	return nil
 }
 
+// textOf copies a document. Unlike Value.Text, it leaves an excerpt a blob.
+func textOf(document sqlite3.Value) string {
+	if e := excerptIn(document); e != nil {
+		return string(e)
+	}
+	return document.Text()
+}
+
 // find returns a value as JSON, which is empty if the value is missing. It is valid until the next call.
-func (db *DB) find(document, path sqlite3.Value, steps []pathStep) ([]byte, error) {
-	if steps != nil && document.Type() == sqlite3.TEXT {
-		if value, sure := db.documents.find(document.RawText(), steps); sure {
+func (s *statement) find(document, path sqlite3.Value, known *jsonPath) ([]byte, error) {
+	if e := excerptIn(document); e != nil {
+		return s.findInExcerpt(e, known.text)
+	}
+	if known.steps != nil && document.Type() == sqlite3.TEXT {
+		if value, sure := s.db.documents.find(document.RawText(), known.steps); sure {
 			return value, nil
 		}
 	}
-	return db.findWithSQLite(document, path)
+	return s.db.findWithSQLite(document, path)
 }
 
 func (db *DB) findWithSQLite(document, path sqlite3.Value) ([]byte, error) {
@@ -108,6 +119,7 @@ func (db *DB) findWithSQLite(document, path sqlite3.Value) ([]byte, error) {
 
 // jsonPath is a path that a statement has given to ->>.
 type jsonPath struct {
+	text   string
 	source *source // nil if no check depends on the values
 	found  bool    // some row had a value
 	// Until then, misses counts the rows, and other is a similar path that one of them has.
@@ -120,13 +132,16 @@ func (s *statement) pathOf(path sqlite3.Value) *jsonPath {
 	if path.Type() == sqlite3.INTEGER {
 		return &jsonPath{source: s.sources.live["'"+strconv.Itoa(path.Int())+"'"]}
 	}
-	if path.Type() != sqlite3.TEXT || len(s.paths) >= maxPaths {
+	if path.Type() != sqlite3.TEXT {
 		return &jsonPath{}
+	}
+	if len(s.paths) >= maxPaths {
+		return &jsonPath{text: path.Text()}
 	}
 	if known := s.paths[string(path.RawText())]; known != nil {
 		return known
 	}
-	p := &jsonPath{source: s.sources.live["'"+path.Text()+"'"]}
+	p := &jsonPath{text: path.Text(), source: s.sources.live["'"+path.Text()+"'"]}
 	s.paths[path.Text()] = p
 	p.parsed = filter.Member(path.Text())
 	if steps, ok := strings.CutPrefix(path.Text(), "$"); ok {
@@ -136,9 +151,15 @@ func (s *statement) pathOf(path sqlite3.Value) *jsonPath {
 	return p
 }
 
-func (p *jsonPath) missed(document sqlite3.Value) {
+func (s *statement) missed(p *jsonPath, document sqlite3.Value) {
 	p.misses++
-	if p.parsed != nil && p.other == nil && document.Type() == sqlite3.TEXT && filter.IsSampled(p.misses) {
+	if p.parsed == nil || p.other != nil || !filter.IsSampled(p.misses) {
+		return
+	}
+	if e := excerptIn(document); e != nil {
+		_, data := e.value(len(s.excerptPaths) - 1)
+		p.other = p.parsed.OtherSpelling(data)
+	} else if document.Type() == sqlite3.TEXT {
 		p.other = p.parsed.OtherSpelling(document.RawText())
 	}
 }

@@ -125,7 +125,7 @@ func (s *statement) blame(document string) {
 		_ = json.Compact(&out, filter.WithPlainStrings(text)) // it stays empty if the text is no JSON
 		return out.Bytes()
 	}
-	if piece := compact([]byte(document)); len(piece) > 0 && s.ctx.Err() == nil {
+	if piece := compact(s.wholeDocument([]byte(document))); len(piece) > 0 && s.ctx.Err() == nil {
 		s.isCulprit = func(data []byte) bool { return bytes.Contains(compact(data), piece) }
 	}
 }

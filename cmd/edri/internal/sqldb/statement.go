@@ -45,6 +45,8 @@ type statement struct {
 	reporter warnings.Reporter
 	reads    int // of the cluster's tables
 	paths    map[string]*jsonPath
+	// excerptPaths is nil if SQLite gets the whole data of events.
+	excerptPaths []excerptPath
 	// withViews has the tokens of the statement and of its views.
 	withViews tokens
 	uses      flow.Uses

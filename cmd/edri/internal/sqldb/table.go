@@ -53,6 +53,8 @@ type table[R any] struct {
 	primaryKey string
 	ordered    bool    // read can return the rows in both orders of the first column
 	size       float64 // a guess at the number of rows
+	// excerpted names the column for which SQLite may get an excerpt (excerpts.go).
+	excerpted string
 	// bytes returns the size of a row's large values.
 	bytes func(*R) int
 	// clone copies a row that shares its memory with other rows. Nil: no row does.
