@@ -1,7 +1,6 @@
 package sqldb
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"iter"
@@ -22,6 +21,10 @@ const listDone sqlite3.ErrorCode = 101
 // rawText is a column's text as bytes; nil is null.
 type rawText []byte
 
+// rawName is a string as bytes; an empty one is null. A column may return a pointer to a rawName or a rawText,
+// which saves an allocation for each row. The pointer is valid until the next call of a column, and the bytes never change.
+type rawName []byte
+
 // cursor implements sqlite3.VTabCursor. In a join, SQLite calls Filter for each row of the outer table.
 type cursor[R any] struct {
 	table     *table[R]
@@ -38,9 +41,11 @@ type cursor[R any] struct {
 	conditions []condition
 	hints      []hint
 
-	more    bool
-	row     R
-	values  []any // of the row; nil until SQLite asks
+	more   bool
+	row    R
+	values []any // of the row; nil until SQLite asks
+	// The values may point to these fields.
+	texts   []rawText // by column
 	excerpt excerpt
 }
 
@@ -174,25 +179,51 @@ func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
 
 // valueOf returns a column of the row as SQLite gets it, and shows it to the checks.
 func (c *cursor[R]) valueOf(n int) any {
-	column := &c.table.columns[n]
-	value := c.table.db.zone.sqlValue(column.value(&c.row))
-	text, isText := value.(rawText)
-	if isText && column.declared == jsonType {
-		if plain := filter.WithPlainStrings(text); !bytes.Equal(plain, text) {
-			text = plain // so that a search does not depend on the producer's escapes
-			value = text
+	switch value := c.table.columns[n].value(&c.row).(type) {
+	case *rawName:
+		if len(*value) == 0 {
+			c.sources[n].meet(nil)
+			return nil
 		}
+		if c.sources[n] != nil && c.sources[n].wants(borrow(*value)) {
+			c.sources[n].meet(string(*value))
+		}
+		c.texts[n] = rawText(*value)
+		return &c.texts[n]
+	case *rawText:
+		return c.textOf(n, *value)
+	case rawText:
+		return c.textOf(n, value)
+	default:
+		value = c.table.db.zone.sqlValue(value)
+		c.sources[n].meet(value)
+		return value
 	}
-	c.sources[n].meet(value)
+}
+
+// textOf is valueOf for a raw text.
+func (c *cursor[R]) textOf(n int, text rawText) any {
+	column := &c.table.columns[n]
+	if column.declared == jsonType {
+		text = filter.WithPlainStrings(text) // so that a search does not depend on the producer's escapes
+	}
+	if c.sources[n] != nil {
+		c.sources[n].meet(text)
+	}
 	if column.name == c.table.excerpted && c.excerpt.write(c.statement, c.table.rowID(&c.row), text) {
 		return &c.excerpt
 	}
-	return value
+	c.texts[n] = text
+	return &c.texts[n]
 }
 
-// sqlValue turns a time into a text. An empty string and the zero time become nil.
+// sqlValue turns a time into a text, and follows a pointer into a row. An empty string and the zero time become nil.
 func (z zone) sqlValue(value any) any {
 	switch v := value.(type) {
+	case *rawName:
+		return z.sqlValue(string(*v))
+	case *rawText:
+		return *v
 	case string:
 		if v == "" {
 			return nil
@@ -217,9 +248,9 @@ func setResult(ctx sqlite3.Context, value any) error {
 		ctx.ResultBool(v)
 	case string:
 		ctx.ResultText(v)
-	case rawText:
-		if v != nil {
-			ctx.ResultText(borrow(v))
+	case *rawText:
+		if *v != nil {
+			ctx.ResultText(borrow(*v))
 		}
 	case []byte:
 		if v != nil {

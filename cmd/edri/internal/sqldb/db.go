@@ -221,7 +221,7 @@ func selectValue(stmt *sqlite3.Stmt, args ...any) (any, error) {
 	return row[0], err
 }
 
-// bind takes a value of a type that setResult knows.
+// bind takes a result of zone.sqlValue.
 func bind(stmt *sqlite3.Stmt, parameter int, value any) error {
 	switch v := value.(type) {
 	case int64:

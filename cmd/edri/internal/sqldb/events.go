@@ -28,8 +28,10 @@ func eventsTable(scans *scans, seen *documents) *table[encodedEvent] {
 		return func(encoded *encodedEvent) any { return value(scans.of(*encoded)) }
 	}
 	dataOf := func(e *row) any {
-		text, _ := eventrow.Split(seen.isValid, e.header.DataContentType, e.header.Data)
-		return rawText(text)
+		if text, _ := eventrow.Split(seen.isValid, e.header.DataContentType, e.header.Data); text == nil {
+			return rawText(nil)
+		}
+		return (*rawText)(&e.header.Data)
 	}
 	bytesOf := func(e *row) any {
 		_, other := eventrow.Split(seen.isValid, e.header.DataContentType, e.header.Data)
@@ -42,14 +44,14 @@ func eventsTable(scans *scans, seen *documents) *table[encodedEvent] {
 		clone: slices.Clone[encodedEvent],
 		columns: []column[encodedEvent]{
 			{"position", integerType, of(func(e *row) any { return int64(e.Position) })},
-			{"stream", textType, of(func(e *row) any { return string(e.Stream) })},
+			{"stream", textType, of(func(e *row) any { return (*rawName)(&e.Stream) })},
 			{"revision", integerType, of(func(e *row) any { return int64(e.Revision) })},
-			{"type", textType, of(func(e *row) any { return string(e.header.Type) })},
-			{"id", textType, of(func(e *row) any { return string(e.header.ID) })},
-			{"source", textType, of(func(e *row) any { return string(e.header.Source) })},
-			{"subject", textType, of(func(e *row) any { return string(e.header.Subject) })},
+			{"type", textType, of(func(e *row) any { return (*rawName)(&e.header.Type) })},
+			{"id", textType, of(func(e *row) any { return (*rawName)(&e.header.ID) })},
+			{"source", textType, of(func(e *row) any { return (*rawName)(&e.header.Source) })},
+			{"subject", textType, of(func(e *row) any { return (*rawName)(&e.header.Subject) })},
 			{"correlation", textType, of((*row).correlation)},
-			{"actor", textType, of(func(e *row) any { return string(e.Actor) })},
+			{"actor", textType, of(func(e *row) any { return (*rawName)(&e.Actor) })},
 			{"cause", integerType, of(func(e *row) any { return unlessZero(e.Cause) })},
 			{"time", timeType, of(func(e *row) any { return e.header.Time() })},
 			{"stamp", timeType, of(func(e *row) any { return e.stamp() })},

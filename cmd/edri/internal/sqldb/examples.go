@@ -228,7 +228,7 @@ type bound struct {
 	kept [3][3]bool // by the two results of orders
 }
 
-// meet takes a value of a type that setResult knows.
+// meet takes a value of a type that bind knows.
 func (s *source) meet(value any) {
 	if s == nil {
 		return

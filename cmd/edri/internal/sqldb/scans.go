@@ -72,7 +72,7 @@ func (e *scannedEvent) timeOrStamp() any {
 
 func (e *scannedEvent) correlation() any {
 	if e.header.Correlation != nil {
-		return string(e.header.Correlation)
+		return (*rawName)(&e.header.Correlation)
 	}
 	return eventrow.Correlation(e.whole()) // the header has only a correlation that is a string
 }

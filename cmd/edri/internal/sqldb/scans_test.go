@@ -53,12 +53,16 @@ func TestEncodedEventsHaveTheColumnsOfDecodedEvents(t *testing.T) {
 		t.Fatalf("got %d encoded events and error %v, want %d", len(rows), r.Err(), len(events))
 	}
 	columns := eventsTable(new(scans), new(documents)).columns
+	utc := zone{time.UTC}
 	for n := range 4 * len(rows) {
 		i := min(n/4+g.IntN(6), len(rows)-1) // some rows are still remembered
 		for name, want := range columnsOf(&events[i]) {
 			for _, column := range columns {
-				if column.name == name && !reflect.DeepEqual(column.value(&rows[i]), want) {
-					t.Fatalf("%s of %+v: got %v, want %v", name, events[i], column.value(&rows[i]), want)
+				if column.name != name {
+					continue
+				}
+				if got := utc.sqlValue(column.value(&rows[i])); !reflect.DeepEqual(got, utc.sqlValue(want)) {
+					t.Fatalf("%s of %+v: got %v, want %v", name, events[i], got, want)
 				}
 			}
 		}

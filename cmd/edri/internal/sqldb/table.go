@@ -70,7 +70,7 @@ type table[R any] struct {
 
 type column[R any] struct {
 	name, declared string
-	// value returns a time.Time, or a type that setResult knows.
+	// value returns a time.Time, a *rawName, a *rawText, or a type that bind knows.
 	value func(*R) any
 }
 
@@ -218,6 +218,7 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 // Open implements sqlite3.VTab.
 func (t *table[R]) Open() (sqlite3.VTabCursor, error) {
 	c := &cursor[R]{table: t, statement: t.db.current, stop: func() {}, values: make([]any, len(t.columns))}
+	c.texts = make([]rawText, len(t.columns))
 	for _, column := range t.db.columns[t.name] {
 		c.sources = append(c.sources, c.statement.sources.live[column.name])
 	}
