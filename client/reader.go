@@ -129,6 +129,9 @@ func (r *Reader) NextEncoded() (encoded []byte, ok bool) {
 	return encoded, true
 }
 
+// Buffered returns the number of events that Next or NextEncoded can return without waiting for the server.
+func (r *Reader) Buffered() int { return len(r.batch) - r.at }
+
 // fill receives batches until an unread event is available. It returns false when the read has ended.
 func (r *Reader) fill() bool {
 	for !r.done.Load() && r.at == len(r.batch) {

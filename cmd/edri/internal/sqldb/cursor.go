@@ -3,7 +3,6 @@ package sqldb
 import (
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -30,8 +29,7 @@ type cursor[R any] struct {
 	table     *table[R]
 	statement *statement
 	filter    string
-	next      func() (R, error, bool) // nil if the rows are in kept
-	stop      func()
+	reader    *reader[R] // nil if the rows are in kept
 	kept      []R
 	keeping   *keeping[R] // nil unless an attempt has paused
 	sources   []*source   // by column
@@ -101,40 +99,40 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 	c.filter = chosen.filter
 	c.conditions, c.hints = chosen.conditions, hints
 	hints = slices.DeleteFunc(hints, hint.lacksColumns)
-	var rows iter.Seq2[R, error]
 	if len(hints) > 0 {
-		c.kept, rows = c.lookUp(chosen, hints)
+		c.kept, c.reader = c.lookUp(chosen, hints)
 	} else {
-		rows = c.read(chosen, new(int))
-	}
-	c.next = nil
-	if rows != nil {
-		c.next, c.stop = iter.Pull2(rows)
+		c.reader = c.read(chosen, new(int))
 	}
 	return c.Next()
 }
 
 // read fetches rows from the cluster, and adds their number to count.
-func (c *cursor[R]) read(chosen selection, count *int) iter.Seq2[R, error] {
+func (c *cursor[R]) read(chosen selection, count *int) *reader[R] {
 	c.statement.reads++
 	c.statement.checkFilterZone(chosen.filter)
-	return func(yield func(R, error) bool) {
-		for row, err := range c.table.read(c.statement, chosen) {
-			if err == nil {
-				*count++
-				c.table.db.rows.Add(1)
-			}
-			if !yield(row, err) {
-				return
-			}
+	rows := c.table.read(c.statement, chosen)
+	next := func() (R, error, bool) {
+		row, err, more := rows.next()
+		if more && err == nil {
+			*count++
+			c.table.db.rows.Add(1)
 		}
+		return row, err, more
+	}
+	return &reader[R]{next, rows.stop}
+}
+
+func (c *cursor[R]) stop() {
+	if c.reader != nil {
+		c.reader.stop()
 	}
 }
 
 // Next reads the next row.
 func (c *cursor[R]) Next() (err error) {
 	clear(c.values)
-	if c.next == nil {
+	if c.reader == nil {
 		c.more = len(c.kept) > 0
 		if c.more {
 			c.row = c.kept[0]
@@ -142,7 +140,7 @@ func (c *cursor[R]) Next() (err error) {
 		}
 		return nil
 	}
-	c.row, err, c.more = c.next()
+	c.row, err, c.more = c.reader.next()
 	if c.filter != "" && event.CodeOf(err) == event.CodeInvalid {
 		err = c.statement.mistake(c.filter, err.Error(), "")
 	}

@@ -89,11 +89,29 @@ type eventRead struct {
 	whole     bool // no gap is allowed
 }
 
-func readEvents(s *statement, chosen selection) iter.Seq2[encodedEvent, error] {
-	return func(yield func(encodedEvent, error) bool) {
+// readEvents pulls whole batches, because a switch to the read's goroutine for each event would be slow.
+func readEvents(s *statement, chosen selection) reader[encodedEvent] {
+	nextBatch, stop := iter.Pull2(readBatches(s, chosen))
+	var batch []encodedEvent
+	next := func() (row encodedEvent, err error, more bool) {
+		if len(batch) == 0 {
+			batch, err, more = nextBatch()
+			if err != nil || !more {
+				return nil, err, more
+			}
+		}
+		row, batch = batch[0], batch[1:]
+		_, err = s.db.scans.scan(row)
+		return row, err, true
+	}
+	return reader[encodedEvent]{next, stop}
+}
+
+func readBatches(s *statement, chosen selection) iter.Seq2[[]encodedEvent, error] {
+	return func(yield func([]encodedEvent, error) bool) {
 		r, err := s.newEventRead(chosen)
 		if err == nil {
-			err = s.readWhole(r, func(e *scannedEvent) bool { return yield(e.encoded, nil) })
+			err = s.readWhole(r, func(batch []encodedEvent) bool { return yield(batch, nil) })
 		}
 		if err != nil && !errors.Is(err, errStopped) {
 			yield(nil, err)

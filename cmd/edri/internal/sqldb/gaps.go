@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/rights"
 	"github.com/edri-io/edri/event"
@@ -30,8 +31,8 @@ type part struct {
 	gap func(reason string) error
 }
 
-// readWhole gives the events of a read to emit, until emit returns false. An event is valid until the next scan.
-func (s *statement) readWhole(r eventRead, emit func(*scannedEvent) bool) error {
+// readWhole gives the events of a read to emit, until emit returns false. A batch is not empty, and is valid during the call.
+func (s *statement) readWhole(r eventRead, emit func([]encodedEvent) bool) error {
 	if len(s.queries) < maxSearches {
 		s.queries = append(s.queries, r.Query)
 	}
@@ -83,13 +84,15 @@ func (s *statement) refuseGap(reason string) error {
 	return event.Errorf(event.CodeCompacted, "%s; to go on with the events that are left, add --allow-gaps", reason)
 }
 
-func (s *statement) readPart(p part, emit func(*scannedEvent) bool) error {
+func (s *statement) readPart(p part, emit func([]encodedEvent) bool) error {
 	for rest := p; rest.To > 0; rest.From = 0 { // after a gap, all events that are left lie behind it
-		reason, err := s.readUntilGap(rest, func(e *scannedEvent) bool {
+		reason, err := s.readUntilGap(rest, func(batch []encodedEvent) bool {
 			if p.Reverse {
-				rest.To = event.Position(e.Position) - 1
+				var last wire.Recorded
+				_ = last.Decode(batch[len(batch)-1]) // the scan of a damaged event fails the statement
+				rest.To = event.Position(last.Position) - 1
 			}
-			return emit(e)
+			return emit(batch)
 		})
 		if err != nil {
 			return err
@@ -107,11 +110,11 @@ func (s *statement) readPart(p part, emit func(*scannedEvent) bool) error {
 	// A node tells a read with a last position of earlier deletions only if it goes forward.
 	p.Reverse = false
 	p.Limit = 1
-	return s.readPart(p, func(*scannedEvent) bool { return true })
+	return s.readPart(p, func([]encodedEvent) bool { return true })
 }
 
 // readUntilGap returns a reason if the node ends the read because its next position is deleted.
-func (s *statement) readUntilGap(p part, emit func(*scannedEvent) bool) (reason string, failure error) {
+func (s *statement) readUntilGap(p part, emit func([]encodedEvent) bool) (reason string, failure error) {
 	requiring := rights.Require(s.ctx, s.db.identity, p.Query)
 	if warning := readrights.Warning(requiring); warning != "" {
 		s.warn(warnings.DeletedEvents, "the result may be incomplete: %s", warning)
@@ -120,6 +123,7 @@ func (s *statement) readUntilGap(p part, emit func(*scannedEvent) bool) (reason 
 	defer r.Close()
 	ended := s.watchWhere(p.Query, r)
 	defer func() { ended(failure == nil) }()
+	var batch []encodedEvent
 	var warning string
 	r.OnWarning(func(text string) { warning = text })
 	for ; ; warning = "" {
@@ -133,11 +137,8 @@ func (s *statement) readUntilGap(p part, emit func(*scannedEvent) bool) (reason 
 		if !more {
 			break
 		}
-		e, err := s.db.scans.scan(encoded)
-		if err != nil {
-			return "", err
-		}
-		if !emit(e) {
+		batch = appendBuffered(append(batch[:0], encoded), r)
+		if !emit(batch) {
 			return "", errStopped
 		}
 	}
@@ -145,4 +146,14 @@ func (s *statement) readUntilGap(p part, emit func(*scannedEvent) bool) (reason 
 		return refused.Message, nil
 	}
 	return "", r.Err()
+}
+
+// appendBuffered appends the events that have arrived. It never waits for further events, which SQLite may not want.
+func appendBuffered(batch []encodedEvent, r *client.Reader) []encodedEvent {
+	for range r.Buffered() {
+		if encoded, ok := r.NextEncoded(); ok {
+			batch = append(batch, encoded)
+		}
+	}
+	return batch
 }

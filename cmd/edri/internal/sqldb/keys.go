@@ -17,7 +17,7 @@ type keyRow struct {
 
 func keysTable() *table[keyRow] {
 	return &table[keyRow]{
-		name: "keys", primaryKey: "bucket, key", size: 1e5, read: readKeys,
+		name: "keys", primaryKey: "bucket, key", size: 1e5, read: pulled(readKeys),
 		bytes: func(k *keyRow) int { return len(k.Value) },
 		columns: []column[keyRow]{
 			{"bucket", textType, func(k *keyRow) any { return k.bucket }},

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"iter"
 	"math"
 	"slices"
 	"strconv"
@@ -158,7 +157,7 @@ type repeatedRead[R any] struct {
 
 // lookUp returns at least the selected rows that have the hints' keys, in the order of a read.
 // They are either kept, or come from a new read.
-func (c *cursor[R]) lookUp(chosen selection, hints []hint) (kept []R, read iter.Seq2[R, error]) {
+func (c *cursor[R]) lookUp(chosen selection, hints []hint) (kept []R, read *reader[R]) {
 	// The node checks a read for deleted events if it has a stream or a start. Kept rows may have neither.
 	hasStart := slices.ContainsFunc(chosen.conditions, condition.isStart)
 	whole := slices.ContainsFunc(hints, func(h hint) bool { return h.indexed && (h.own == "stream" || hasStart) })

@@ -2,7 +2,6 @@ package sqldb
 
 import (
 	"hash/maphash"
-	"iter"
 	"math"
 
 	"github.com/ncruces/go-sqlite3"
@@ -18,8 +17,7 @@ type keeping[R any] struct {
 	// conditions is the length of of.common at the start. If that list shrinks, the rows are too few.
 	conditions int
 
-	next func() (R, error, bool)
-	stop func()
+	*reader[R]
 
 	count int // of the rows read, with or without a key
 	rows  []R
@@ -37,7 +35,7 @@ func (c *cursor[R]) keep(r *repeatedRead[R], chosen selection, hints []hint) {
 	if c.keeping == nil || c.keeping.of != r || c.keeping.conditions != len(r.common) {
 		c.stopKeeping()
 		c.keeping = &keeping[R]{of: r, conditions: len(r.common)}
-		c.keeping.next, c.keeping.stop = iter.Pull2(c.read(chosen, &c.keeping.count))
+		c.keeping.reader = c.read(chosen, &c.keeping.count)
 	}
 	k := c.keeping
 	r.tried = keepFactor * r.cost

@@ -30,7 +30,7 @@ var statuses = []workflows.Status{
 func runsTable() *table[client.Run] {
 	type row = client.Run
 	return &table[row]{
-		name: "runs", size: 1e5, read: readRuns,
+		name: "runs", size: 1e5, read: pulled(readRuns),
 		rowID: func(r *row) int64 { return int64(r.Number) },
 		bytes: func(r *row) int { return len(r.Result) + len(r.Memo) },
 		columns: []column[row]{

@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/internal/format/run/runwire"
 )
 
-// encodedEvent is a row of the table events: an edri.v1.RecordedEvent that scans.scan has accepted. Its bytes never change.
-// A statement reads few columns, so decoding all of them would be its largest cost.
+// encodedEvent is a row of the table events: an edri.v1.RecordedEvent. Its bytes never change. It is checked by scans.scan
+// before SQLite gets it. A statement reads few columns, so decoding all of them would be its largest cost.
 type encodedEvent []byte
 
 // scannedEvent is an event whose fields have been found, but not copied.

@@ -26,7 +26,7 @@ type attempt struct {
 func stepsTable() *table[attempt] {
 	type row = attempt
 	return &table[row]{
-		name: "steps", ordered: true, size: 1e6, read: readSteps,
+		name: "steps", ordered: true, size: 1e6, read: pulled(readSteps),
 		rowID: func(a *row) int64 { return int64(a.Position) },
 		bytes: func(a *row) int { return 2 * len(a.Data) },
 		columns: []column[row]{
@@ -78,7 +78,9 @@ func readSteps(s *statement, chosen selection) iter.Seq2[attempt, error] {
 		}
 	}
 	return func(yield func(attempt, error) bool) {
-		for encoded, err := range readEvents(s, events) {
+		r := readEvents(s, events)
+		defer r.stop()
+		for encoded, err, more := r.next(); more; encoded, err, more = r.next() {
 			var a attempt
 			if err == nil {
 				a.Recorded = *s.db.scans.of(encoded).whole()

@@ -65,7 +65,21 @@ type table[R any] struct {
 	// keeps reports whether kept rows may answer an = on an indexed column in place of the node. Nil: never.
 	keeps func(s *statement, column, name string) bool
 	// read returns at least the selected rows.
-	read func(*statement, selection) iter.Seq2[R, error]
+	read func(*statement, selection) reader[R]
+}
+
+// reader is an open read, with the functions of iter.Pull2.
+type reader[R any] struct {
+	next func() (R, error, bool)
+	stop func()
+}
+
+// pulled makes a table's read of a sequence of rows.
+func pulled[R any](rows func(*statement, selection) iter.Seq2[R, error]) func(*statement, selection) reader[R] {
+	return func(s *statement, chosen selection) reader[R] {
+		next, stop := iter.Pull2(rows(s, chosen))
+		return reader[R]{next, stop}
+	}
 }
 
 type column[R any] struct {
@@ -217,7 +231,7 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 
 // Open implements sqlite3.VTab.
 func (t *table[R]) Open() (sqlite3.VTabCursor, error) {
-	c := &cursor[R]{table: t, statement: t.db.current, stop: func() {}, values: make([]any, len(t.columns))}
+	c := &cursor[R]{table: t, statement: t.db.current, values: make([]any, len(t.columns))}
 	c.texts = make([]rawText, len(t.columns))
 	for _, column := range t.db.columns[t.name] {
 		c.sources = append(c.sources, c.statement.sources.live[column.name])
