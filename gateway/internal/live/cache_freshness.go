@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/readrights"
 )
 
 // FreshTime is the longest time for which a Cache serves a value after a write has changed its data.
@@ -45,7 +46,7 @@ func (h *Hub) isFresh() bool {
 	return at != nil && time.Since(*at) < FreshTime
 }
 
-// lastEvent asks the cluster for the place of the last event that was acknowledged to anyone.
+// lastEvent asks the cluster for the place of the last event that was acknowledged to anyone, even a hidden one.
 func (h *Hub) lastEvent(ctx context.Context) (ID, error) {
 	now, err := h.Now(ctx)
 	if err != nil {
@@ -56,12 +57,10 @@ func (h *Hub) lastEvent(ctx context.Context) (ID, error) {
 
 func (h *Hub) lastEventOf(ctx context.Context, epoch event.Epoch) (ID, error) {
 	last := ID{Epoch: epoch}
-	q := client.Query{Epoch: epoch, Reverse: true, Limit: 1, Consistency: client.Linearizable}
-	for e, err := range h.cfg.Client.Read(ctx, q) {
-		if err != nil {
-			return ID{}, err
-		}
-		last.Position = e.Position
+	r := h.cfg.Client.OpenRead(ctx, client.Query{Stream: readrights.EmptyStream, Epoch: epoch, Consistency: client.Linearizable})
+	defer r.Close()
+	r.OnProgress(func(at event.Position) { last.Position = at })
+	for r.Next() {
 	}
-	return last, nil
+	return last, r.Err()
 }

@@ -30,6 +30,8 @@
 //	ahead of this hub        │ the later events, when this hub reaches them
 //	compacted, unknown or    │ a reset, then events from now on
 //	of another epoch         │
+//	before events that the   │ a reset, then events from now on
+//	role may no longer read  │
 //
 // Blocks show current data, so they need no history. A viewer gets the blocks that were rendered after its
 // place. A page notes its place before it reads its data, and a block reads its data after the change that
@@ -37,7 +39,9 @@
 // says, so the viewer gets only renderings that began after it came. Then no block goes back.
 //
 // If the tail breaks, the hub resumes after its last event. If the cluster was restored, or missed events
-// were compacted, every viewer gets a reset and every cached value becomes stale.
+// were compacted, every viewer gets a reset and every cached value becomes stale. If the hub's role has lost a
+// permission, the hub continues at the journal's end with an empty memory. Pages are rendered again, and the viewers of
+// feeds catch up from the journal. The cluster denies that read to those whom the loss concerns, and they get a reset.
 //
 // # Cost of a client
 //

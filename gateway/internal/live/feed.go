@@ -33,7 +33,8 @@ func (f *feed) changed(e *entry) {
 		return // of two channels
 	}
 	f.pending = append(f.pending, e)
-	if f.pending[0].id.Position <= f.hub.memory.from && e.reset == "" && f.pending[0].reset == "" {
+	isSlow := f.pending[0].id.Position <= f.hub.memory.from && e.reset == "" && f.pending[0].reset == ""
+	if isSlow || e.reset == event.CodeDenied { // after a denial, the journal tells whether it concerns this feed
 		f.pending, f.behind = nil, true
 	}
 	if !f.running {
@@ -162,9 +163,9 @@ func (f *feed) missed(ctx context.Context, v *viewer) ([]byte, error) {
 	}
 	if !whole {
 		b, at, err := f.hub.journal.read(ctx, f.channels, v.at, now)
-		if event.CodeOf(err) == event.CodeCompacted {
+		if code := event.CodeOf(err); code == event.CodeCompacted || code == event.CodeDenied {
 			v.at = now
-			return sse.AppendReset(nil, sse.ID(now), event.CodeCompacted), nil
+			return sse.AppendReset(nil, sse.ID(now), code), nil
 		}
 		v.at.Position = at
 		return b, err

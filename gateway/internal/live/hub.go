@@ -63,7 +63,7 @@ type Hub struct {
 	allowed context.Context
 	refuse  context.CancelCauseFunc
 
-	lost bool // by follow alone: events may be missing before the next tail
+	lost event.Code // by follow alone: why the next tail cannot resume; empty: it can
 
 	// fresh is when the last linearizable read began to whose end the hub has followed; nil: none.
 	fresh  atomic.Pointer[time.Time]

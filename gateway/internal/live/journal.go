@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/readrights"
 	"github.com/edri-io/edri/internal/format/sse"
 )
 
@@ -78,7 +77,7 @@ func (j *journal) readChannel(ctx context.Context, c Channel, after, to ID) ([]e
 	q.Consistency = client.AllowStale
 	q.Epoch, q.From, q.To, q.MinPosition = to.Epoch, after.Position+1, to.Position, to.Position
 	q.Limit = maxRead
-	r := j.client.OpenRead(readrights.WithNone(ctx), q)
+	r := j.client.OpenRead(ctx, q)
 	defer r.Close()
 	var events []event.Recorded
 	for n, bytes := 1, 0; r.Next(); n++ {

@@ -34,13 +34,25 @@ func newSite(t testing.TB, cfg Config) *site {
 // siteOn adds a gateway to a node.
 func siteOn(t testing.TB, node string, cfg Config) *site {
 	t.Helper()
-	c, err := client.New(client.Config{Servers: []string{node}})
+	cfg.Client = connect(t, client.Config{Servers: []string{node}})
+	s := siteWith(t, cfg)
+	s.node = node
+	return s
+}
+
+func connect(t testing.TB, cfg client.Config) *client.Client {
+	t.Helper()
+	c, err := client.New(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
-	cfg.Client = c
-	s := &site{t: t, node: node, client: c, hub: New(cfg)}
+	return c
+}
+
+// siteWith makes a gateway with the client in cfg.
+func siteWith(t testing.TB, cfg Config) *site {
+	s := &site{t: t, client: cfg.Client, hub: New(cfg)}
 	t.Cleanup(s.hub.Close)
 	s.url = s.serve(func(w http.ResponseWriter, r *http.Request) {
 		var channels []Channel

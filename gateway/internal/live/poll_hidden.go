@@ -2,6 +2,7 @@ package live
 
 import (
 	"context"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -57,6 +58,9 @@ func (h *Hub) refreshHidden(identity *client.Identity) map[string]bool {
 		}
 		sources[c.source()] = true
 		h.poll(watchers)
+	}
+	if h.identity != nil && !reflect.DeepEqual(h.identity, identity) {
+		h.memory.restart(h.memory.to) // it may lack events that were hidden until now
 	}
 	h.identity = identity
 	return sources

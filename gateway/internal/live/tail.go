@@ -11,7 +11,6 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
-	"github.com/edri-io/edri/internal/format/readrights"
 )
 
 const (
@@ -39,8 +38,11 @@ func (h *Hub) follow() {
 			continue
 		}
 		h.cfg.Logger.Warn("follow the journal", "error", err)
-		h.lost = h.lost || event.CodeOf(err) == event.CodeCompacted
-		if code := event.CodeOf(err); code == event.CodeUnauthenticated || code == event.CodeDenied {
+		code := event.CodeOf(err)
+		if code == event.CodeCompacted || code == event.CodeDenied {
+			h.lost = code
+		}
+		if code == event.CodeUnauthenticated || code == event.CodeDenied {
 			h.refuse(err) // only this goroutine replaces it
 		}
 		if timing.Sleep(h.ctx, restartPause) != nil {
@@ -59,7 +61,8 @@ func (h *Hub) tail() error {
 		return errors.New("the cluster has no state yet")
 	}
 	end := ID{status.Epoch, status.LastPosition}
-	if end.Position == 0 { // the status has no positions for a role that may not see it
+	// The status has no positions for a role that may not see it, and may be older than the loss of a permission.
+	if end.Position == 0 || h.lost == event.CodeDenied {
 		if end, err = h.lastEventOf(h.ctx, status.Epoch); err != nil {
 			return err
 		}
@@ -72,7 +75,7 @@ func (h *Hub) tail() error {
 	if len(sources) > 0 && !slices.Contains(sources, "") {
 		q.StreamPrefixes = client.PrefixesOf(sources...)
 	}
-	r := h.cfg.Client.OpenTail(readrights.WithNone(ctx), q)
+	r := h.cfg.Client.OpenTail(ctx, q)
 	defer r.Close()
 	r.OnProgress(func(at event.Position) { h.take(number, at, nil) })
 	for r.Next() {
@@ -129,15 +132,15 @@ func (h *Hub) begin(now ID) ID {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	before, lost := h.epoch, h.lost
-	h.lost = false
-	if before == now.Epoch && !lost {
+	h.lost = ""
+	if before == now.Epoch && lost == "" {
 		return ID{before, h.memory.to}
 	}
 	h.epoch = now.Epoch
 	h.memory.restart(now.Position)
 	reset := &entry{id: now, reset: event.CodeEpochChanged}
 	if before == now.Epoch {
-		reset.reset = event.CodeCompacted
+		reset.reset = lost
 	}
 	for _, set := range h.index.watchers {
 		tellAll(set, reset)
