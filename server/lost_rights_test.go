@@ -4,7 +4,10 @@ import (
 	"bufio"
 	"cmp"
 	"fmt"
+	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -12,6 +15,7 @@ import (
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/readrights"
+	"github.com/edri-io/edri/server/backups"
 )
 
 // letRead sets the streams that the role team may read.
@@ -140,4 +144,54 @@ func TestServerSentEventsAreDeniedOnlyIfTheyBeganBeforeALoss(t *testing.T) {
 	want(first, http.StatusOK, second+1)
 	g.letRead("a/*", "b/*")
 	want(oldFirst, http.StatusOK, second)
+}
+
+func TestARunsStreamThatResumesIsDeniedAfterALoss(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	g.role("ann", "read workflows red,blue")
+	g.role("stranger", "read workflows blue")
+	before := g.put("a/1", "sold", "1")
+	g.terminatedRun("red", "red")
+	g.terminatedRun("red", "purged")
+	g.terminatedRun("blue", "blue")
+	g.role("ann", "read workflows blue")
+	ann, stranger := g.as("ann"), g.as("stranger")
+	g.fine(g.admin.AppendOutput(g.ctx, "output/purged", event.Event{Source: "/s", Type: "sold"}), g.admin.PurgeStream(g.ctx, "output/purged", 2))
+
+	// Neither caller learns which of these runs exist.
+	for _, stream := range []string{"run/red", "output/red", "output/purged", "run/unknown"} {
+		resumed := client.Query{Stream: stream, From: before}
+		offered := g.wantRead(ann, resumed, "denied")
+		g.wantRead(ann, client.Query{Stream: stream, Cursor: offered}, "")
+		g.wantRead(stranger, resumed, "")
+		g.wantRead(ann, client.Query{Stream: stream, From: 1}, "")
+		g.wantRead(ann, client.Query{Stream: stream, From: g.put("a/1", "sold", stream)}, "")
+	}
+	g.wantRead(ann, client.Query{Stream: "run/blue", From: before}, "")
+	g.role("ann", "read workflows red,blue")
+	if events := g.read("ann", client.Query{Stream: "run/red", From: before}); len(events) == 0 {
+		t.Error("got no history after the permission is back")
+	}
+}
+
+func TestARestoredClusterKnowsOnlyTheLossesInItsBackup(t *testing.T) {
+	t.Parallel()
+	g, second := teamGate(t, "c/*")
+	g.letRead("a/*", "c/*")
+	file := must[*os.File](t)(os.Create(filepath.Join(t.TempDir(), "backup.edri")))
+	defer file.Close()
+	g.fine(g.admin.Backup(g.ctx, client.BackupOptions{}, func() (io.Writer, error) { return file, nil }))
+	g.put("a/1", "sold", "lost")
+	g.put("a/1", "sold", "lost too")
+	g.letRead("a/*")
+
+	cfg := single(t)
+	must[backups.RestoreInfo](t)(backups.Restore(g.ctx, backups.RestoreOptions{Path: file.Name(), DataDir: cfg.DataDir, NodeID: cfg.NodeID, RaftAdvertise: cfg.RaftListen}))
+	g.restartWith(cfg, Options{})
+	ann, reused := g.as("ann"), g.put("c/1", "sold", "5")
+	g.wantRead(ann, client.Query{From: second}, "denied")
+	g.wantRead(ann, client.Query{From: reused}, "5")
+	g.letRead("a/*")
+	g.wantRead(ann, client.Query{From: reused}, "denied")
 }

@@ -167,7 +167,9 @@ func restrictRead(s *backend.Service, reader auth.Caller, request *edriv1.ReadRe
 		onWorkflow := core.Right{Verb: core.Read, Object: core.Workflows, Name: "*", Of: "the stream " + request.Stream}
 		return nil, false, reader.ExplainDenial(onWorkflow.LackedBy(reader.Principal, auth.NoGrants{}.Allows))
 	}
-	relied.patterns = []string{event.RunStreamPrefix + "*"}
+	if err := relied.onAllWorkflows(s, request); err != nil {
+		return nil, false, err
+	}
 	begin := uint64(v.Journal().Begin(log.Query{Stream: request.Stream}))
 	if request.To != 0 && request.To < begin {
 		request.Stream = readrights.EmptyStream // an error would tell that the stream was purged

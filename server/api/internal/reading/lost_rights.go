@@ -53,6 +53,9 @@ type reliance struct {
 	skipsOwn bool     // the read selects none of edri's own events
 	unlisted bool     // the cursor does not list the permissions
 
+	// asked is the position after which the reader wants the stream of a hidden or unknown run. The scan begins later if
+	// that stream was purged, which a denial must not reveal.
+	asked    event.Position
 	accepted event.Position // of the latest loss after the read's start that the read does without; 0: none
 
 	checked auth.EventRights // the reader's rights at the last update
@@ -93,6 +96,22 @@ func listsRights(s *backend.Service, request *edriv1.ReadRequest) bool {
 // fix makes the read rely on one permission.
 func (r *reliance) fix(right core.Right) { r.rights = []core.Right{right} }
 
+// onAllWorkflows completes the reliance for the stream of a run that is hidden or unknown. The reader must not learn
+// which of the two it is, so every permission that could show such a run matters.
+func (r *reliance) onAllWorkflows(s *backend.Service, request *edriv1.ReadRequest) error {
+	r.patterns = []string{event.RunStreamPrefix + "*"}
+	if !strings.HasPrefix(request.Stream, event.RunStreamPrefix) {
+		r.patterns = append(r.patterns, request.Stream)
+	}
+	r.asked = event.Position(max(request.From, 1) - 1)
+	if request.Cursor == "" {
+		return nil
+	}
+	looked, err := reached(s, request.Cursor)
+	r.asked = max(r.asked, looked)
+	return err
+}
+
 // update makes the read rely on all that the reader may see now.
 func (r *reliance) update(now auth.EventRights) {
 	r.checked = now
@@ -119,8 +138,12 @@ func (r *reliance) among(readable func(pattern string) []core.Right) (rights []c
 // or one that it has lost after both the read's start and the accepted losses.
 func (s *Scan) beginRelying(r reliance, now auth.EventRights, listed listedRights) error {
 	denied := now.Require(listed.rights)
-	if s.Query.Stream == "" && !s.Query.Reverse {
-		for position, former := range s.Reader.FormerRights(s.Looked) {
+	after := s.Looked
+	if s.Query.Stream != "" && len(r.patterns) > 0 && !s.Query.Reverse {
+		after = r.asked
+	}
+	if len(r.patterns) > 0 && !s.Query.Reverse {
+		for position, former := range s.Reader.FormerRights(after) {
 			if err := now.Require(r.among(former.Readable)); err != nil {
 				r.accepted = position
 				if position > listed.accepted {
@@ -135,6 +158,7 @@ func (s *Scan) beginRelying(r reliance, now auth.EventRights, listed listedRight
 	if denied == nil {
 		return nil
 	}
+	s.Looked = after
 	return s.Reader.ExplainDenial(event.Errorf(event.CodeDenied, "%s, or do without these events and use the cursor %s", event.AsError(denied).Message, s.Cursor()))
 }
 
