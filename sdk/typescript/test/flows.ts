@@ -20,6 +20,28 @@ const misuse = step("misuse", { retry: { attempts: 1 } }, async () => {
   await stat("/");
   await useContext();
 });
+const lateCall = Promise.withResolvers<() => unknown>();
+let leftBehind: Promise<unknown>;
+let useLateContext: () => unknown;
+const leave = step("leave", () => {
+  leftBehind = lateCall.promise.then((use) => void use());
+});
+const nest = step("nest", { retry: { attempts: 1 } }, async () => {
+  const right = workflow("right", 1, async (ctx) => ctx.run(echo, await ctx.run(echo, 7)));
+  const wrong = workflow("wrong", 1, async (ctx) => {
+    await Promise.race([ctx.receive("never"), stat("/")]);
+    await ctx.sleep(1);
+  });
+  const warned = Promise.withResolvers<string>();
+  const inner = await testCluster({ workflows: [right, wrong], steps: [echo], warn: (message) => warned.resolve(message) });
+  try {
+    const result = await inner.result(await inner.client.start(right));
+    await inner.client.start(wrong);
+    return [result, (await warned.promise).includes("outside its turn")];
+  } finally {
+    await inner.close();
+  }
+});
 const Paid = eventType("paid", count());
 const pay = step("pay", (n: string, attempt) =>
   attempt.commit({ op: "append", stream: "payments", event: Paid({ n }) }),
@@ -78,6 +100,19 @@ flow(
   },
   returns([true, true, true, true, true]),
 );
+flow(
+  "code that an ended step has left behind gets no error that would end the process",
+  async (ctx) => {
+    useLateContext = () => ctx.sleep(2);
+    await ctx.run(leave);
+  },
+  async (id) => {
+    await cluster.result(id);
+    lateCall.resolve(useLateContext);
+    deepEqual(await Promise.allSettled([leftBehind]), [{ status: "fulfilled", value: undefined }]);
+  },
+);
+flow("workflows that run inside a step do not count as that step", (ctx) => ctx.run(nest), returns([7, true]));
 flow("a value that is no JSON pauses", (ctx) => ctx.run(echo, new Set()), pausedAt("new Set()", /JSON cannot hold/));
 
 flow(
@@ -334,7 +369,7 @@ workflows.push(importFile);
 const checked = workflow("checked", 1, { input: count() }, async (_, n) => n + 1);
 const cluster = await testCluster({
   workflows: [...workflows, checked],
-  steps: [charge, talk, echo, fail, hang, clock, unsendable, misuse, pay, ...pipeline.steps],
+  steps: [charge, talk, echo, fail, hang, clock, unsendable, misuse, leave, nest, pay, ...pipeline.steps],
   handlers: [handler("tax").answer(Tax, (n) => ({ n: String(n / 5) }))],
   warn() {},
 });

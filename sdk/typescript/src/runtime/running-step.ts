@@ -2,5 +2,11 @@
 
 import hooks from "node:async_hooks";
 
-/** The name of the step whose function has started the code that runs now. */
-export const runningStep = new hooks.AsyncLocalStorage<string>();
+interface RunningStep {
+  name: string;
+  /** Its timers and promises can outlive an attempt. */
+  attempt: { readonly ended?: number };
+}
+
+/** The step whose function has started the code that runs now. */
+export const runningStep = new hooks.AsyncLocalStorage<RunningStep | undefined>();

@@ -206,7 +206,7 @@ export class Attempts {
       },
     });
     try {
-      const value = await within(seen, () => this.#call(message, attempt));
+      const value = await within(seen, () => this.#call(message, attempt, kept));
       takesOutput = false;
       if (output) writes.add([await output.finish()]);
       const effects = await writes.fields();
@@ -236,7 +236,7 @@ export class Attempts {
   }
 
   /** Calls a step's function inside its span and the middleware. */
-  #call(message: Message, attempt: Attempt): unknown {
+  #call(message: Message, attempt: Attempt, kept: Kept): unknown {
     const { name, run, memo, ref } = message;
     const step = this.#steps.get(name);
     if (!step) throw new Failure("edri.not_found", `the worker has no step ${name}: list it in the option steps of work`);
@@ -244,7 +244,7 @@ export class Attempts {
     if (ref && !json) throw new MissingInput("edri.not_found", `the worker has lost the input of step ${name}`, { final: true });
     const input: unknown = ref ? fromJSON(json) : message.input;
     const work = { name, run, memo };
-    const call = () => runningStep.run(name, () => step.run(input as never, attempt));
+    const call = () => runningStep.run({ name, attempt: kept }, () => step.run(input as never, attempt));
     return executing(message, this.around.length > 0 ? () => callInside(this.around, work, call) : call);
   }
 

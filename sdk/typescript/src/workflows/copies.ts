@@ -7,6 +7,7 @@ import process from "node:process";
 import { setImmediate } from "node:timers";
 import { Copy, type Program } from "./copy.js";
 import { enter, leave } from "../runtime/guards.js";
+import { runningStep } from "../runtime/running-step.js";
 import type { Link } from "../host/link.js";
 import { programOf } from "./workflow-function.js";
 import type { Message } from "../wire.js";
@@ -87,7 +88,7 @@ export class Copies {
       const give = () => {
         if (!this.link.isInterrupted() && !inputs.next().done) process.nextTick(advance);
       };
-      advance();
+      runningStep.run(undefined, advance); // a step may have started this worker
     });
     setImmediate(() => {
       if (!entered) return;

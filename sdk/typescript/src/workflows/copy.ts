@@ -202,7 +202,8 @@ export class Copy implements Guarded {
   /** Throws if a step calls the context. That fails the step's attempt, and leaves the workflow's code as it is. */
   refuseStep(): void {
     const step = isPlaying(this) ? undefined : runningStep.getStore();
-    if (step !== undefined) throw new Error(`step ${step} must not use its workflow's context: make that call in the workflow's code`);
+    if (!step || step.attempt.ended !== undefined) return; // nothing would catch the error, so the process would exit
+    throw new Error(`step ${step.name} must not use its workflow's context: make that call in the workflow's code`);
   }
 
   /** Throws unless the code may change the run. */
