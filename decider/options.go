@@ -59,7 +59,7 @@ func (r request[C]) hasCallersRevision() bool { return r.expected != nil && *r.e
 // commit, unless the caller's revision may be from before the restore.
 func (r request[C]) contexts(ctx context.Context) (loading, writing context.Context) {
 	if r.hasCallersRevision() {
-		return seen.BeginApart(ctx), ctx
+		return seen.BeginFor(ctx), ctx
 	}
 	loading = seen.Begin(ctx)
 	return loading, loading

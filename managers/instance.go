@@ -44,6 +44,8 @@ type instance struct {
 	gets    chan struct{}   // has one for each that is under way
 	tasks   sync.WaitGroup  // the goroutines that run waits for
 
+	attempts openAttempts
+
 	// Under the pool's mu.
 	capacity, free int
 	tunnelSlots    int    // that are free
@@ -213,6 +215,7 @@ func (i *instance) deliver(ctx context.Context, d *Delivery, files []fileMessage
 	if err != nil {
 		return answer{err: err}
 	}
+	defer i.attempts.add(ctx)()
 	late := func() { i.end(fmt.Errorf("position %d was not answered: %w", d.Position, context.Cause(ctx))) }
 	// While the process does not read, send blocks: then only this ends it.
 	ended := make(chan struct{})

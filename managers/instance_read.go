@@ -106,12 +106,13 @@ func (i *instance) get(g *workerGet) {
 	case <-i.reading.Done():
 		return
 	}
+	ctx := i.attempts.reading(i.reading)
 	i.tasks.Go(func() {
 		defer func() { <-i.gets }()
 		i.pool.mu.Lock()
 		keys := i.pool.keys
 		i.pool.mu.Unlock()
-		if err := i.send(g.read(i.reading, keys)); err != nil && i.reading.Err() == nil {
+		if err := i.send(g.read(ctx, keys)); err != nil && i.reading.Err() == nil {
 			i.end(fmt.Errorf("write the value of a key: %w", err))
 		}
 	})

@@ -69,6 +69,7 @@ func (i *instance) serveTunnel(ctx context.Context, t *rawTunnel) (err error) {
 		release()
 		return err
 	}
+	defer i.attempts.add(ctx)()
 	deliver := newDeliver(0, t.delivery, 0)
 	deliver.Deliver.Tunnel = &tunnelMessage{Kept: t.Kept(), Next: out.next, Sent: out.sent}
 	w, err := i.openTunnel(deliver, release)

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"html"
 	"io"
 	"log/slog"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -106,4 +108,51 @@ func TestAHostLeavesTheCheckOfRevisionsAfterARestoreToItsWorker(t *testing.T) {
 	}
 	r.says(exitOK, "events append --type go --stream go --data 1")
 	r.awaits(exitOK, "events query --stream account", "talked", "handled")
+}
+
+// advancer is a process worker that moves the key lamp on. It reads the key with a get only in a second attempt, and
+// otherwise expects the revision in $CACHED.
+const advancer = `
+echo '{"hello":{"protocol":1,"tunnels":1}}'
+while read -r line; do
+	case "$line" in
+	*'"deliver":'*) ;;
+	*'"stop"'*) exit 0 ;;
+	*) continue ;;
+	esac
+	id=${line#*\"deliver\":\{\"id\":} id=${id%%[!0-9]*}
+	attempt=${line#*\"attempt\":} attempt=${attempt%%[!0-9]*}
+	revision=$CACHED
+	if [ "$attempt" -gt 1 ]; then
+		echo '{"get":{"id":1,"key":"lamp"}}'
+		until case "$line" in '{"value":'*) ;; *) false ;; esac; do read -r line || exit 0; done
+		revision=${line#*\"revision\":\"} revision=${revision%%\"*}
+	fi
+	echo "{\"ack\":{\"id\":$id,\"put\":[{\"key\":\"lamp\",\"value\":\"attempt $attempt\",\"expected\":\"$revision\"}]}}"
+done
+`
+
+func TestAfterARestoreTheGetOfAProcessCountsForItsAttempt(t *testing.T) {
+	slow.Test(t)
+	if runtime.GOOS == "windows" {
+		t.Skip("needs sh")
+	}
+	r, ctx := newRestorable(t), t.Context()
+	r.says(exitOK, "subscriptions create billing --from now --type talk --type go --backoff 1ms")
+	c := r.client(io.Discard)
+	lamp := c.Bucket("default")
+	cached := sure(lamp.Put(ctx, "lamp", []byte("old"), client.PutOptions{}))
+	r.restore(r.backup())
+	m := sure(managers.New("billing", managers.Config{Existing: true, Logger: slog.New(slog.DiscardHandler)}))
+	m.HandleProcess(managers.Process{Command: []string{"sh", "-c", advancer}, Env: []string{fmt.Sprint("CACHED=", cached)}})
+	var working sync.WaitGroup
+	t.Cleanup(working.Wait)
+	working.Go(func() { _ = m.Run(ctx, c) })
+	r.says(exitOK, "events append --type go --stream go --data 1")
+	r.awaits(exitOK, "kv get lamp", "attempt 2")
+
+	r.says(exitOK, "kv put lamp new")
+	const talk = schema.Tunnel[string, string]("talk")
+	sure(client.OpenTunnel(ctx, r.client(io.Discard), talk, "", client.TunnelOptions{Kept: true})).Detach()
+	r.awaits(exitOK, "kv get lamp", "attempt 2")
 }

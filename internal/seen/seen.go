@@ -32,7 +32,7 @@ func (n Name) String() string {
 // Revisions has the highest revision of each stream and key that a piece of work has seen in one epoch. A nil
 // Revisions records nothing.
 type Revisions struct {
-	outer     *Revisions // also records what this one does
+	outers    []*Revisions // also record what this one does
 	isAttempt bool
 	isForeign bool
 
@@ -74,12 +74,12 @@ func ForeignAttempt(ctx context.Context, epoch event.Epoch) (context.Context, *R
 // Begin begins work that expects only revisions which it reads itself. Its reads also count for the work that ctx
 // belongs to.
 func Begin(ctx context.Context) context.Context {
-	return context.WithValue(ctx, contextKey{}, &Revisions{outer: In(ctx)})
+	return BeginFor(ctx, In(ctx))
 }
 
-// BeginApart is like Begin, but the reads count for no other work.
-func BeginApart(ctx context.Context) context.Context {
-	return context.WithValue(ctx, contextKey{}, &Revisions{})
+// BeginFor is like Begin, but the reads count for no other work than the given.
+func BeginFor(ctx context.Context, outers ...*Revisions) context.Context {
+	return context.WithValue(ctx, contextKey{}, &Revisions{outers: outers})
 }
 
 // End forgets all revisions and records no more, because a goroutine may keep the context.
@@ -106,7 +106,9 @@ func (r *Revisions) Saw(epoch event.Epoch, name Name, revision uint64) {
 	if r == nil {
 		return
 	}
-	r.outer.Saw(epoch, name, revision)
+	for _, outer := range r.outers {
+		outer.Saw(epoch, name, revision)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.epoch.IsZero() {
