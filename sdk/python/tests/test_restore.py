@@ -143,8 +143,7 @@ class Restore(AsyncCase):
         cached = client.append("bank", Deposited(5)).revision
         control("/restore")
         self.assertEqual(self.connect(url, token=token).append("bank", Deposited(100)).revision, cached)
-        list(client.read("bank"))
-        accounts.load(client, "bank")
+        self.assertEqual(accounts.load(client, "bank").state, Account(100))  # its first call in the new epoch
         with self.fails("epoch_changed"):
             accounts.execute(client, "bank", Withdraw(1), expected=cached)
         self.assertEqual(accounts.execute(client, "bank", Withdraw(1)).state, Account(99))

@@ -128,8 +128,7 @@ test("a decider goes on after a restore, unless it gets a revision", async (t) =
   const { revision: expected } = await client.append("bank", deposited(5));
   await control("/restore");
   await t.connect({ servers, token }).append("bank", deposited(100));
-  await take(client.read({ stream: "bank" }));
-  await accounts.load(client, "bank");
+  deepEqual((await accounts.load(client, "bank")).state, { balance: 100 }); // its first call in the new epoch
   await rejects(accounts.execute(client, "bank", { type: "Withdraw", cents: 1 }, { expected }), changed);
   deepEqual((await accounts.execute(client, "bank", { type: "Withdraw", cents: 1 })).state, { balance: 99 });
 });

@@ -20,9 +20,8 @@ export async function load<State, Command, Event extends AggregateEvent>(
   { until = Infinity, savesAny = false }: LoadOptions = {},
 ): Promise<Loaded<State, Command, Event>> {
   if (!stream) throw new EdriError("invalid", "the stream of an aggregate is empty: pass its name");
-  const key = new SnapshotKey(client, definition.snapshots, stream);
-  await key.read();
-  const last = await lastRevision(client, stream); // a read alone would not show that the last events were deleted
+  let [key, last] = await begin(client, definition.snapshots, stream);
+  if (key.isOutdated) [key, last] = await begin(client, definition.snapshots, stream); // the client's first calls after a restore
   const snapshots = key.snapshots.filter(({ revision }) => revision < last && revision <= until);
   const own = snapshots.filter(({ code }) => code === definition.code);
   let missing = 0;
@@ -41,6 +40,13 @@ export async function load<State, Command, Event extends AggregateEvent>(
     missing ||= aggregate.revision + 1;
   }
   throw new EdriError("compacted", `stream "${stream}" cannot be loaded: its revision ${missing} was deleted`);
+}
+
+/** Reads the snapshots, and the stream's last revision. Its events alone would not show that the last ones were deleted. */
+async function begin(client: Client, bucket: string | undefined, stream: string): Promise<[SnapshotKey, number]> {
+  const key = new SnapshotKey(client, bucket, stream);
+  await key.read();
+  return [key, await lastRevision(client, stream)];
 }
 
 /**

@@ -18,9 +18,9 @@ async def load(rules: Rules[S], calls: Calls, stream: str, until: float = math.i
     """until is the last revision to apply. With saves_any it stores any snapshot that is due, and otherwise a rebuilt one."""
     if not stream:
         raise Error("invalid", "the stream of an aggregate is empty: pass its name")
-    key = SnapshotKey(calls, rules.snapshots, stream, calls._transport.epochs.moves)
-    await key.read()
-    last = await last_revision(calls, stream)  # a read alone would not show that the last events were deleted
+    key, last = await _begin(calls, rules.snapshots, stream)
+    if calls._transport.epochs.moves != key.moves:  # these were the client's first calls after a restore
+        key, last = await _begin(calls, rules.snapshots, stream)
     missing = 0
     for aggregate in rules.starts(stream, [each for each in key.snapshots if each["revision"] <= min(last - 1, until)]):
         aggregate._key = key if key.is_usable and until == math.inf else None
@@ -36,6 +36,13 @@ async def load(rules: Rules[S], calls: Calls, stream: str, until: float = math.i
             return aggregate
         missing = missing or aggregate.revision + 1
     raise Error("compacted", f"stream {stream!r} cannot be loaded: its revision {missing} was deleted")
+
+
+async def _begin(calls: Calls, bucket: str, stream: str) -> tuple[SnapshotKey, int]:
+    """Reads the snapshots, and the stream's last revision. Its events alone would not show that the last ones were deleted."""
+    key = SnapshotKey(calls, bucket, stream, calls._transport.epochs.moves)
+    await key.read()
+    return key, await last_revision(calls, stream)
 
 
 async def _read(rules: Rules[S], calls: Calls, aggregate: Aggregate[S], start: int, until: float, save_before: int) -> bool:

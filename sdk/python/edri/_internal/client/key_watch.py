@@ -11,8 +11,8 @@ from ..._errors import Error
 from ..._transport import Attempt, Transport, Tries, encode
 from ..._values import Entry, Message, decode_entry
 from ..connection.envelopes import envelope, take_message
-from ..connection.revisions import current_seen, key_name
 from ..connection.open_watches import Ended, Lifetime
+from ..connection.revisions import current_seen, key_name
 
 # A node tells a watch its position at least this often.
 _PROGRESS_SECONDS = 5

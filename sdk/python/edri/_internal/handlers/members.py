@@ -23,9 +23,9 @@ from ..._servers import Server
 from ..._transport import Transport, Tries, encode, logger
 from ..._values import Message
 from ..client.subscribe import OrderingKeyBlocked
-from ..connection.revisions import handling
 from ..connection.io import Blocking, finish
 from ..connection.io_asyncio import OnLoop
+from ..connection.revisions import handling
 from ..deliveries.effect_ids import Keys
 from ..deliveries.effects import Delivery, Reject, encode_failure, log_failure
 from ..deliveries.middleware import Middleware, await_within
