@@ -58,6 +58,6 @@
 // # Concurrency
 //
 // All methods of Log and Stable may be called from any goroutine. A Log owns three goroutines: one watches for stalls,
-// one prepares the next segment file, and one syncs for Write. Another frees the space of each deleted file. Close
-// stops them and waits for them. raft-wal's goroutine for rotation is idle by then, and ends by itself.
+// one prepares the next segment file, and one syncs for Write. Close stops them and waits for them. raft-wal's
+// goroutine for rotation is idle by then, and ends by itself. So does the goroutine that closes a deleted file.
 package raftlog

@@ -21,7 +21,6 @@ type files struct {
 	seam     fault.Seam
 	spare    *spare // prepares the next segment file; may be nil
 	unsynced *unsynced
-	freeing  sync.WaitGroup // the goroutines of Delete
 
 	mu        sync.Mutex
 	tail      *segmentFile // the segment that was last opened for appends
@@ -82,7 +81,7 @@ func (fs *files) hasSmallBatches() bool {
 func (fs *files) Delete(dir, name string) error {
 	path := filepath.Join(dir, name)
 	if last, err := os.Open(path); err == nil {
-		defer fs.freeing.Go(func() { _ = last.Close() })
+		defer func() { go last.Close() }()
 	}
 	return store.Remove(fs.seam, path)
 }

@@ -342,7 +342,6 @@ func (l *Log) Close() error {
 	l.filer.awaitRotation(l.broken)
 	l.files.spare.close()
 	err := l.wal.Close()
-	l.files.freeing.Wait()
 	if !l.failed.Load() {
 		err = errors.Join(err, l.meta.markClean(l.files.tailEnd()))
 	}
