@@ -87,9 +87,13 @@ func (ts tokens) pathInto(column int) string {
 	for ts.get(before).is(".") {
 		before -= 2
 	}
+	for ts.get(before).is("+") { // as a sign, it leaves the value as it is
+		before--
+	}
 	isArrow := ts.get(column+1).is("->>") && !ts.get(before).is("|", "->", "->>") // these operators would take the column first
 	isCall := ts.get(before-1).is("json_extract") && ts.get(before).is("(") && ts.get(column+1).is(",") && ts.get(column+3).is(")")
-	if path := ts.get(column + 2); path.isText() && (isArrow || isCall) {
+	namesTable := ts.get(column + 3).is(".")
+	if path := ts.get(column + 2); path.isText() && !namesTable && (isArrow || isCall) {
 		return strings.TrimSuffix(path.text[1:], "'")
 	}
 	return ""

@@ -62,6 +62,8 @@ func TestAnyOtherUseGetsTheWholeData(t *testing.T) {
 		"select json_extract(data, '$.n', '$.m') from TABLE group by id",
 		"select json_extract(data, '$.m' || '.n'), data->>'n' from TABLE group by id",
 		"select ' ' || x.data->>'n' from TABLE x group by id",
+		"select ' ' || + +x.data->>'n' from TABLE x group by id",
+		"select data->>'x'.type, data->>'n' from TABLE x group by id",
 		"select * from TABLE group by data->>'n'",
 		"select id, x.* from TABLE x group by data->>'n'",
 		"select count(*) from TABLE x natural join documents group by x.data->>'n'",
@@ -78,4 +80,30 @@ func TestAnExcerptHidesNoSimilarPath(t *testing.T) {
 	f.add("a", "new", `{"Total":2}`)
 	f.wantRefusal("select sum(data->>'totals') from events group by type", "there is a similar path; write '$.total'")
 	f.wantRefusal("select sum(case when type = 'new' then data->>'total' end) from events group by type", "there is a similar path; write '$.Total'")
+}
+
+func TestExcerptsKeepTheAnswersOfUnusualData(t *testing.T) {
+	f := setup(t, Config{Unchecked: true})
+	for _, data := range []string{
+		`{"n":null}`, `{}`, `{"n":1,"n":2}`, `{"\u006e":3}`, `{"n":9223372036854775807}`, `{"n":-0.0}`, `{"n":1e2}`, `{"n":""}`,
+		`{"n":"null"}`, `{"n":"a\u0000b"}`, `{"n":true}`, `{"n":{"m":[1]}}`, `{"n":[1, 2]}`, ` {"n":4}`, `[1]`, `"n"`, `null`,
+	} {
+		f.add("a", "t", data)
+	}
+	must(f.client.Commit(t.Context(), client.AppendOp("a", event.ExpectAny,
+		event.Event{ID: "text", Source: "/a", Type: "t", DataContentType: "text/plain", Data: []byte(`{"n":`)})))
+	f.want("create table copied as select * from events")
+	for _, script := range []string{
+		"select id, quote(data->>'n'), typeof(data->>'n'), json_array(data->>'n', json_extract(data, '$.n')) from TABLE group by id",
+		"select json_group_array(json_extract(data, '$.n') order by position), count(distinct data->>'n') from TABLE group by type",
+		"select distinct typeof(data->>'n') from TABLE group by id having data->>'n' is not 1 order by 1",
+		"select id, rank() over (order by data->>'n') from TABLE group by id order by data->>'n', id",
+		"select id, quote((select x.data->>'n' from TABLE y group by y.type)) from TABLE x group by id",
+		"select x.id, y.id from TABLE x, TABLE y where x.type in (select type from TABLE group by 1) and x.data->>'n' = y.data->>'n' order by 1, 2",
+	} {
+		f.wantRowsOfCopy(script)
+		if f.db.current.excerptPaths == nil {
+			t.Errorf("%s\ngot no excerpts", script)
+		}
+	}
 }
