@@ -115,22 +115,24 @@ func (r *Reader) Next() bool {
 	return r.fill() && r.decode()
 }
 
-// NextEncoded is like Next, but returns the event as the protobuf message edri.v1.RecordedEvent. It is faster for a caller
-// that needs only a few fields. Do not change the bytes, and do not call Event.
-func (r *Reader) NextEncoded() (encoded []byte, ok bool) {
+// NextEncoded is like Next, but returns all events that have arrived, each as the protobuf message edri.v1.RecordedEvent.
+// It is faster for a caller that needs only a few fields. It returns no events where Next would return false.
+// The list is valid until the next call. You may keep the events, but do not change their bytes, and do not call Event.
+func (r *Reader) NextEncoded() [][]byte {
 	if !r.fill() {
-		return nil, false
+		return nil
 	}
-	encoded = r.batch[r.at]
-	if r.known != nil { // it must learn each revision
-		return encoded, r.decode()
+	first := r.at
+	if r.known == nil {
+		r.at = len(r.batch)
 	}
-	r.at++
-	return encoded, true
+	for r.at < len(r.batch) { // r.known must learn each revision
+		if !r.decode() {
+			break
+		}
+	}
+	return r.batch[first:r.at]
 }
-
-// Buffered returns the number of events that Next or NextEncoded can return without waiting for the server.
-func (r *Reader) Buffered() int { return len(r.batch) - r.at }
 
 // fill receives batches until an unread event is available. It returns false when the read has ended.
 func (r *Reader) fill() bool {

@@ -92,7 +92,7 @@ type eventRead struct {
 // readEvents pulls whole batches, because a switch to the read's goroutine for each event would be slow.
 func readEvents(s *statement, chosen selection) reader[encodedEvent] {
 	nextBatch, stop := iter.Pull2(readBatches(s, chosen))
-	var batch []encodedEvent
+	var batch [][]byte
 	next := func() (row encodedEvent, err error, more bool) {
 		if len(batch) == 0 {
 			batch, err, more = nextBatch()
@@ -107,11 +107,11 @@ func readEvents(s *statement, chosen selection) reader[encodedEvent] {
 	return reader[encodedEvent]{next, stop}
 }
 
-func readBatches(s *statement, chosen selection) iter.Seq2[[]encodedEvent, error] {
-	return func(yield func([]encodedEvent, error) bool) {
+func readBatches(s *statement, chosen selection) iter.Seq2[[][]byte, error] {
+	return func(yield func([][]byte, error) bool) {
 		r, err := s.newEventRead(chosen)
 		if err == nil {
-			err = s.readWhole(r, func(batch []encodedEvent) bool { return yield(batch, nil) })
+			err = s.readWhole(r, func(batch [][]byte) bool { return yield(batch, nil) })
 		}
 		if err != nil && !errors.Is(err, errStopped) {
 			yield(nil, err)

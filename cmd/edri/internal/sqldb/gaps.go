@@ -32,7 +32,7 @@ type part struct {
 }
 
 // readWhole gives the events of a read to emit, until emit returns false. A batch is not empty, and is valid during the call.
-func (s *statement) readWhole(r eventRead, emit func([]encodedEvent) bool) error {
+func (s *statement) readWhole(r eventRead, emit func([][]byte) bool) error {
 	if len(s.queries) < maxSearches {
 		s.queries = append(s.queries, r.Query)
 	}
@@ -84,9 +84,9 @@ func (s *statement) refuseGap(reason string) error {
 	return event.Errorf(event.CodeCompacted, "%s; to go on with the events that are left, add --allow-gaps", reason)
 }
 
-func (s *statement) readPart(p part, emit func([]encodedEvent) bool) error {
+func (s *statement) readPart(p part, emit func([][]byte) bool) error {
 	for rest := p; rest.To > 0; rest.From = 0 { // after a gap, all events that are left lie behind it
-		reason, err := s.readUntilGap(rest, func(batch []encodedEvent) bool {
+		reason, err := s.readUntilGap(rest, func(batch [][]byte) bool {
 			if p.Reverse {
 				var last wire.Recorded
 				_ = last.Decode(batch[len(batch)-1]) // the scan of a damaged event fails the statement
@@ -110,11 +110,11 @@ func (s *statement) readPart(p part, emit func([]encodedEvent) bool) error {
 	// A node tells a read with a last position of earlier deletions only if it goes forward.
 	p.Reverse = false
 	p.Limit = 1
-	return s.readPart(p, func([]encodedEvent) bool { return true })
+	return s.readPart(p, func([][]byte) bool { return true })
 }
 
 // readUntilGap returns a reason if the node ends the read because its next position is deleted.
-func (s *statement) readUntilGap(p part, emit func([]encodedEvent) bool) (reason string, failure error) {
+func (s *statement) readUntilGap(p part, emit func([][]byte) bool) (reason string, failure error) {
 	requiring := rights.Require(s.ctx, s.db.identity, p.Query)
 	if warning := readrights.Warning(requiring); warning != "" {
 		s.warn(warnings.DeletedEvents, "the result may be incomplete: %s", warning)
@@ -123,11 +123,11 @@ func (s *statement) readUntilGap(p part, emit func([]encodedEvent) bool) (reason
 	defer r.Close()
 	ended := s.watchWhere(p.Query, r)
 	defer func() { ended(failure == nil) }()
-	var batch []encodedEvent
 	var warning string
 	r.OnWarning(func(text string) { warning = text })
 	for ; ; warning = "" {
-		encoded, more := r.NextEncoded()
+		batch := r.NextEncoded()
+		more := len(batch) > 0
 		hasItsOnlyEvent := more && p.From == p.To
 		if warning != "" && !hasItsOnlyEvent {
 			if err := p.gap(warning); err != nil {
@@ -137,7 +137,6 @@ func (s *statement) readUntilGap(p part, emit func([]encodedEvent) bool) (reason
 		if !more {
 			break
 		}
-		batch = appendBuffered(append(batch[:0], encoded), r)
 		if !emit(batch) {
 			return "", errStopped
 		}
@@ -146,14 +145,4 @@ func (s *statement) readUntilGap(p part, emit func([]encodedEvent) bool) (reason
 		return refused.Message, nil
 	}
 	return "", r.Err()
-}
-
-// appendBuffered appends the events that have arrived. It never waits for further events, which SQLite may not want.
-func appendBuffered(batch []encodedEvent, r *client.Reader) []encodedEvent {
-	for range r.Buffered() {
-		if encoded, ok := r.NextEncoded(); ok {
-			batch = append(batch, encoded)
-		}
-	}
-	return batch
 }

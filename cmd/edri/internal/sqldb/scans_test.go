@@ -42,8 +42,10 @@ func TestEncodedEventsHaveTheColumnsOfDecodedEvents(t *testing.T) {
 	}
 	var rows []encodedEvent
 	r := f.client.OpenRead(t.Context(), client.Query{})
-	for encoded, ok := r.NextEncoded(); ok; encoded, ok = r.NextEncoded() {
-		rows = append(rows, encoded)
+	for batch := r.NextEncoded(); len(batch) > 0; batch = r.NextEncoded() {
+		for _, encoded := range batch {
+			rows = append(rows, encoded)
+		}
 	}
 	var events []event.Recorded
 	for e, err := range f.client.Read(t.Context(), client.Query{}) {
