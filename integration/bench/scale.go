@@ -140,7 +140,7 @@ func (r *scaleRow) items(stored int) int {
 func (s *scaleBench) measure(ctx context.Context, f scale.Feature, rows []*scaleRow, size int) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
-	nodes, err := s.another(ctx, "scale")
+	nodes, err := s.another(ctx, "scale", "--push-allow", "127.0.0.1")
 	if err != nil {
 		return err
 	}
@@ -153,6 +153,14 @@ func (s *scaleBench) measure(ctx context.Context, f scale.Feature, rows []*scale
 	defer c.Close()
 	node := nodes.Nodes()[0]
 	stored := scale.Job{Client: c, URL: node.URL(), Name: "stored", N: f.Usual * (1 + 9*size), File: filepath.Join(dir, "stored")}
+	if f.Linked {
+		other, err := s.another(ctx, "scale/other")
+		if err != nil {
+			return err
+		}
+		defer other.Close()
+		stored.Other = other.URLs()[0]
+	}
 	if err := fillAndRestart(ctx, f, stored, node); err != nil {
 		return fmt.Errorf("fill %s: %w", f.Name, err)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/csv"
 	"fmt"
 	"os"
 	"os/exec"
@@ -62,6 +63,9 @@ func (s *scaleBench) costOf(ctx context.Context, r *scaleRow, job scale.Job, nod
 	held, _ := anonymous(node.Pid()) // the client notices a node that is gone
 	most, err := mostMemory(ctx, node.Pid(), func() (err error) {
 		cost, err = s.runClient(ctx, r, job)
+		if err == nil && r.Await != nil {
+			err = r.Await(job, ctx)
+		}
 		return err
 	})
 	cost.node, cost.nodeBytes = threadsTime(node.Pid())-before, max(most-held, 0)
@@ -73,8 +77,9 @@ func (s *scaleBench) costOf(ctx context.Context, r *scaleRow, job scale.Job, nod
 
 // runClient does a row's work, and checks that the client has handled all items.
 func (s *scaleBench) runClient(ctx context.Context, r *scaleRow, job scale.Job) (cost scaleCost, err error) {
-	variables := map[string]string{"name": job.Name, "n": strconv.Itoa(job.N), "file": job.File, "blob": job.BlobID()}
+	variables := map[string]string{"name": job.Name, "n": strconv.Itoa(job.N), "file": job.File, "blob": job.BlobID(), "other": job.Other}
 	expand := func(text string) string { return os.Expand(text, func(name string) string { return variables[name] }) }
+	isWrong := func(handled int) bool { return handled < job.N || r.Exact && handled > job.N }
 	if r.via == "console" {
 		page, err := job.Page(ctx, expand(r.Page))
 		if err == nil && !bytes.Contains(page, []byte(job.Name)) {
@@ -88,22 +93,28 @@ func (s *scaleBench) runClient(ctx context.Context, r *scaleRow, job scale.Job) 
 		err := runMeasured(ctx, words, lang.environment([]string{job.URL}), &out, &cost)
 		handled := 0
 		_, _ = fmt.Sscan(out.Head.String(), &handled, &cost.client) // otherwise nothing counts as handled
-		if err == nil && handled < job.N {
+		if err == nil && isWrong(handled) {
 			err = fmt.Errorf("the client has printed %q", out.Head.String())
 		}
+		return cost, err
+	}
+	command := csv.NewReader(strings.NewReader(r.Command))
+	command.Comma, command.LazyQuotes = ' ', true
+	arguments, err := command.Read()
+	if err != nil {
 		return cost, err
 	}
 	for i := 0; i == 0 || r.repeats() && i < job.N; i++ {
 		variables["i"] = strconv.Itoa(i)
 		words := []string{s.cluster.Edri()}
-		for word := range strings.FieldsSeq(r.Command) {
+		for _, word := range arguments {
 			words = append(words, expand(word))
 		}
 		if err := runMeasured(ctx, words, []string{"EDRI_URL=" + job.URL}, &out, &cost); err != nil {
 			return cost, err
 		}
 	}
-	if r.Says == "" && out.Count < job.N || !strings.Contains(out.Head.String(), expand(r.Says)) {
+	if r.Says == "" && r.Await == nil && isWrong(out.Count) || !strings.Contains(out.Head.String(), expand(r.Says)) {
 		err = fmt.Errorf("the command has printed %d lines: %s", out.Count, out.Head.String())
 	}
 	return cost, err

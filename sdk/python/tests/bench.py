@@ -149,18 +149,38 @@ async def scale(case: str, name: str, n: int, file: str) -> None:
     async def show_owner() -> int:
         return (await client.show_owner(f"{name}/o")).counts.keys
 
+    async def lock(item: str) -> None:
+        await client.delete(item, expected=await client.put(item, "holder", expected=0, ttl=30))
+
+    async def talk(kept: bool) -> int:
+        async with await client.open_tunnel(edri.Event("bench.talk", 0), kept=kept) as tunnel:
+            for _ in range(n):
+                await tunnel.send(event().data)
+            await tunnel.close_send()
+            return await count_of(tunnel)
+
+    async def read_output() -> int:
+        return sum([len(part.items) async for part in client.output(name)])
+
     cases: dict[str, Callable[[], Awaitable[int]]] = {
         "events/read": lambda: count_of(client.read(stream_prefix=f"{name}/")),
         "events/append": lambda: each(lambda item: client.append(item, event())),
+        "searches/where": lambda: count_of(client.read(where="data.rare=true")),
+        "types/validate": lambda: each(lambda item: client.append(item, event())),
         "keys/list": lambda: count_of(client.entries(name)),
         "changes/watch": lambda: count_of(client.watch(name, start=1), n),
         "keys/put": lambda: each(lambda item: client.put(item, event().data)),
+        "keys/lock": lambda: each(lock),
         "subscriptions/consume": consume,
+        "tunnels/live": lambda: talk(kept=False),
+        "tunnels/kept": lambda: talk(kept=True),
         "requests/call": lambda: each(lambda item: client.call(event("bench.asked"), stream=item)),
         "delayed/append": lambda: each(lambda item: client.append_later(item, event(), delay=3600)),
         "schedules/create": lambda: each(lambda item: client.schedule(item, edri.Append(item, event()), every=86400)),
         "runs/list": lambda: count_of(client.runs()),
         "runs/start": lambda: each(complete),
+        "signals/send": lambda: each(lambda _: client.signal(name, "item", event().data)),
+        "output/read": read_output,
         "history/read": lambda: count_of(client.history(name)),
         "blobs/get": get_blob,
         "blobs/put": put_blob,

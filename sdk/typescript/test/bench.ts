@@ -125,19 +125,43 @@ async function scale(): Promise<void> {
     for await (const piece of client.readBlob(readFileSync(`${file}.id`, "utf8"))) bytes += piece.length;
     return bytes / pieceBytes;
   };
+  const lock = async (key: string) => {
+    const expected = await client.put(key, "holder", { expected: 0, ttlMs: 30_000 });
+    await client.delete(key, { expected });
+  };
+  const talk = async (kept: boolean) => {
+    const tunnel = await client.openTunnel({ type: "bench.talk", data: 0 }, { kept });
+    for (let i = 0; i < n; i++) await tunnel.send(event().data);
+    await tunnel.closeSend();
+    const count = await countOf(tunnel);
+    await tunnel.close();
+    return count;
+  };
+  const readOutput = async () => {
+    let count = 0;
+    for await (const part of client.output(name)) count += part.items.length;
+    return count;
+  };
   const cases: Record<string, () => Promise<number>> = {
     "events/read": () => countOf(client.read({ streamPrefix: `${name}/` })),
     "events/append": () => each((item) => client.append(item, event())),
+    "searches/where": () => countOf(client.read({ where: "data.rare=true" })),
+    "types/validate": () => each((item) => client.append(item, event())),
     "keys/list": () => countOf(client.entries(name)),
     "changes/watch": () => countOf(client.watch(name, { start: 1 }), n),
     "keys/put": () => each((item) => client.put(item, event().data)),
+    "keys/lock": () => each(lock),
     "subscriptions/consume": consume,
+    "tunnels/live": () => talk(false),
+    "tunnels/kept": () => talk(true),
     "requests/call": () => each((stream) => client.call(event("bench.asked"), { stream })),
     "delayed/append": () => each((item) => client.appendLater(item, event(), { delayMs: 3_600_000 })),
     "schedules/create": () =>
       each((stream) => client.schedule(stream, { everyMs: 86_400_000, action: { op: "append", stream, event: event() } })),
     "runs/list": () => countOf(client.runs()),
     "runs/start": () => each(async (id) => client.wait(await client.start("bench.steps", 3, { id }))),
+    "signals/send": () => each(() => client.signal(name, "item", event().data)),
+    "output/read": readOutput,
     "history/read": () => countOf(client.history(name)),
     "blobs/get": getBlob,
     "blobs/put": async () => (await client.putBlob(createReadStream(file), { name })).size / pieceBytes,

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -70,6 +71,19 @@ func (j Job) fillEvents(ctx context.Context) error {
 	})
 }
 
+// rare is a condition that one in perMatch events of fillSearches meets.
+const rare, perMatch = "data.rare=true", 10
+
+func (j Job) fillSearches(ctx context.Context) error {
+	var stored atomic.Int64
+	j.N *= perMatch
+	return j.fill(ctx, func(item string) client.Op {
+		e := orderOf("bench.order", storedBytes)
+		e.Data = fmt.Appendf(e.Data[:len(e.Data)-1], `,"rare":%t}`, stored.Add(1)%perMatch == 0)
+		return client.AppendOp(item, event.ExpectAny, e)
+	})
+}
+
 func (j Job) fillKeys(ctx context.Context) error { return j.fillKeysOf(ctx, storedBytes) }
 
 func (j Job) fillChanges(ctx context.Context) error { return j.fillKeysOf(ctx, 200) }
@@ -111,6 +125,11 @@ func (j Job) fillBacklog(ctx context.Context) error {
 	if err := j.subscribe(ctx, j.Name, j.Name); err != nil {
 		return err
 	}
+	return j.fillOwnType(ctx)
+}
+
+// fillOwnType stores events whose type is the job's name.
+func (j Job) fillOwnType(ctx context.Context) error {
 	return j.fill(ctx, func(item string) client.Op { return client.AppendOp(item, event.ExpectAny, order(j.Name)) })
 }
 
@@ -137,8 +156,10 @@ func stepsOf(name string, bytes int) *workflows.Function[int, int] {
 	})
 }
 
+var definitions = []workflows.Defined{stepsOf("bench.steps", 256), stepsOf("bench.long", resultBytes), receiver, queued, writer}
+
 func (j Job) work(ctx context.Context) error {
-	runner, err := workflows.NewRunner(workflows.Config{}, stepsOf("bench.steps", 256), stepsOf("bench.long", resultBytes))
+	runner, err := workflows.NewRunner(workflows.Config{}, definitions...)
 	if err != nil {
 		return err
 	}
@@ -153,7 +174,7 @@ func (j Job) withWorker(ctx context.Context, f func() error) error {
 	err := func() error {
 		for {
 			defined, err := j.Client.Definitions(ctx)
-			if err != nil || len(defined) == 2 {
+			if err != nil || len(defined) == len(definitions) {
 				return err
 			}
 			time.Sleep(10 * time.Millisecond)

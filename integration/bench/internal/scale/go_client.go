@@ -36,6 +36,10 @@ func (j Job) readEvents(ctx context.Context) (int, error) {
 	return count(j.Client.Read(ctx, client.Query{StreamPrefix: j.Name + "/"}))
 }
 
+func (j Job) search(ctx context.Context) (int, error) {
+	return count(j.Client.Read(ctx, client.Query{Where: rare}))
+}
+
 func (j Job) listStreams(ctx context.Context) (int, error) {
 	return count(j.Client.Streams(ctx, j.Name))
 }
@@ -62,6 +66,17 @@ func (j Job) watchKeys(ctx context.Context) (n int, err error) {
 func (j Job) putKeys(ctx context.Context) (int, error) {
 	return each(j.N, underWay, func(i int) error {
 		return errorOf(j.bucket().Put(ctx, j.item(i), sample.Order(itemBytes), client.PutOptions{}))
+	})
+}
+
+// lock takes and releases a lock for each item.
+func (j Job) lock(ctx context.Context) (int, error) {
+	return each(j.N, underWay, func(i int) error {
+		held, err := j.bucket().CompareAndSet(ctx, j.item(i), 0, []byte("holder"), client.PutOptions{TTL: 30 * time.Second})
+		if err != nil {
+			return err
+		}
+		return errorOf(j.bucket().Delete(ctx, j.item(i), client.DeleteOptions{Expected: &held}))
 	})
 }
 

@@ -130,7 +130,15 @@ func (l *Lines) Write(text []byte) (int, error) {
 }
 
 func (j Job) httpReadEvents(ctx context.Context) (int, error) {
-	body, err := j.send(ctx, http.MethodGet, "/v1/events?stream_prefix="+j.Name+"/", "", nil)
+	return j.linesOf(ctx, "/v1/events?stream_prefix="+j.Name+"/")
+}
+
+func (j Job) httpSearch(ctx context.Context) (int, error) {
+	return j.linesOf(ctx, "/v1/events?where="+rare)
+}
+
+func (j Job) linesOf(ctx context.Context, path string) (int, error) {
+	body, err := j.send(ctx, http.MethodGet, path, "", nil)
 	if err != nil {
 		return 0, err
 	}
@@ -176,6 +184,21 @@ func (j Job) httpWatch(ctx context.Context) (n int, err error) {
 func (j Job) httpPut(ctx context.Context) (int, error) {
 	return j.rpcForEach(ctx, "Keys/Put", func(item string) object {
 		return object{"bucket": "default", "key": item, "value": sample.Order(itemBytes)}
+	})
+}
+
+func (j Job) httpListTypes(ctx context.Context) (int, error) {
+	listing, err := j.rpc(ctx, "Types/List", object{})
+	return len(listing.list("types")), err
+}
+
+func (j Job) httpLock(ctx context.Context) (int, error) {
+	return each(j.N, underWay, func(i int) error {
+		held, err := j.rpc(ctx, "Keys/Put", object{"bucket": "default", "key": j.item(i), "value": []byte("holder"), "revision": 0, "ttl": 30 * time.Second})
+		if err != nil {
+			return err
+		}
+		return errorOf(j.rpc(ctx, "Keys/Delete", object{"bucket": "default", "key": j.item(i), "revision": held["revision"]}))
 	})
 }
 
