@@ -66,7 +66,12 @@ func (o *outputRead) open(ctx context.Context, number uint64, after string) erro
 		return err
 	}
 	o.rest = Query{Stream: run.OutputStream(o.id), Epoch: epoch, Consistency: Linearizable}
-	o.reader, err = runoutput.NewReader(number, after, func(number uint64) (runoutput.Run, error) {
+	again := func(from event.Position) iter.Seq2[event.Recorded, error] {
+		q := o.rest
+		q.From = from
+		return o.client.Read(ctx, q)
+	}
+	o.reader, err = runoutput.NewReader(number, after, again, func(number uint64) (runoutput.Run, error) {
 		r, err := o.client.Run(ctx, RunID{ID: o.id, Number: number}, Linearizable)
 		found := runoutput.Run{Number: r.Number, First: cmp.Or(r.Original, r.First), Next: r.Next, Ended: r.Status != run.Running, Completed: r.Status == run.Completed}
 		for _, part := range r.History {
@@ -140,7 +145,7 @@ func (o *outputRead) tail(ctx context.Context) error {
 
 func (o *outputRead) take(e *event.Recorded) error {
 	o.rest.From = e.Position + 1
-	parts, err := o.reader.Take(&e.Event)
+	parts, err := o.reader.Take(e)
 	if err != nil {
 		return err
 	}

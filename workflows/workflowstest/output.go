@@ -21,7 +21,8 @@ func (c *Cluster) AppendOutput(_ context.Context, stream string, e event.Event) 
 // Output returns the step output (see workflows.Output) that a reader of the latest run with this id would
 // have received so far.
 func (c *Cluster) Output(id string) (all []workflows.OutputPart, err error) {
-	reader, err := runoutput.NewReader(0, "", func(number uint64) (runoutput.Run, error) {
+	stream := c.Stream(workflows.OutputStream(id))
+	reader, err := runoutput.NewReader(0, "", runoutput.StreamOf(stream), func(number uint64) (runoutput.Run, error) {
 		v := c.state.View()
 		defer v.Close()
 		r, err := engine.RunOf(v, id, number)
@@ -47,8 +48,8 @@ func (c *Cluster) Output(id string) (all []workflows.OutputPart, err error) {
 		}
 	}
 	before := reader.Run()
-	for _, e := range c.Stream(workflows.OutputStream(id)) {
-		parts, err := reader.Take(&e.Event)
+	for _, e := range stream {
+		parts, err := reader.Take(&e)
 		if err != nil {
 			return nil, err
 		}

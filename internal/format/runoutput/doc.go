@@ -1,8 +1,9 @@
 // Package runoutput defines the events of a run's output, and turns them into the parts that a reader shows.
 //
 // Several attempts of a step may write at once, since a worker that was given up can wake again. So each
-// execution of a step's function is a try with a random name, and the reader collects items by try. It shows
-// the newest try, until the event that is committed with the step's result names the winner.
+// execution of a step's function is a try with a random name, and the reader counts items by try. It shows
+// the newest try, until the event that is committed with the step's result names the winner. It keeps no items, because
+// an older try rarely wins. In that case it reads the winner's events again.
 //
 // docs/internals/host-protocol.md#output has the same rules for the SDKs. A Reader is not safe for concurrent use.
 //

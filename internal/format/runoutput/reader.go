@@ -3,6 +3,7 @@ package runoutput
 import (
 	"cmp"
 	"encoding/json"
+	"iter"
 	"math"
 	"slices"
 	"strconv"
@@ -31,8 +32,9 @@ type Run struct {
 
 // Reader turns the events of an output stream into parts. It must get the stream from its beginning.
 type Reader struct {
-	get func(number uint64) (Run, error)
-	run Run // the last known successor of the run
+	get  func(number uint64) (Run, error)
+	read Stream
+	run  Run // the last known successor of the run
 	// Runs below first are earlier uses of the id, unless their history begins at start.
 	first uint64
 	start event.Revision
@@ -44,18 +46,36 @@ type Reader struct {
 	after    string // parts are left out up to this position; empty: it is reached
 }
 
+// Stream returns the stored events of the output's stream, from a position on.
+type Stream func(from event.Position) iter.Seq2[event.Recorded, error]
+
+// StreamOf returns the Stream of events that are in memory.
+func StreamOf(events []event.Recorded) Stream {
+	return func(from event.Position) iter.Seq2[event.Recorded, error] {
+		return func(yield func(event.Recorded, error) bool) {
+			for _, e := range events {
+				if e.Position >= from && !yield(e, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
 type call struct {
 	name, step string
 	run        uint64
 	revision   event.Revision // of its result, once it is done
-	tries      map[string][]json.RawMessage
-	shown      string // a try
+	first      event.Position // of its first event
+	tries      map[string]int // the number of items of each try
+	shown      string         // a try
 	done       bool
 }
 
 // NewReader returns a reader for a run, or for the run to which the position after belongs.
 // get returns the current state of a run of the stream's id. The number 0 means the latest run.
-func NewReader(number uint64, after string, get func(number uint64) (Run, error)) (*Reader, error) {
+// The reader keeps no items, so it calls read if a try wins that it does not show.
+func NewReader(number uint64, after string, read Stream, get func(number uint64) (Run, error)) (*Reader, error) {
 	if after != "" {
 		digits, id, _ := strings.Cut(after, "/")
 		n, err := strconv.ParseUint(digits, 10, 64)
@@ -68,7 +88,7 @@ func NewReader(number uint64, after string, get func(number uint64) (Run, error)
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{get: get, run: run, first: cmp.Or(run.First, run.Number), start: run.History[0][0], calls: map[string]*call{}, after: after}, nil
+	return &Reader{get: get, read: read, run: run, first: cmp.Or(run.First, run.Number), start: run.History[0][0], calls: map[string]*call{}, after: after}, nil
 }
 
 // Run returns the last known run that continues or replaces the reader's run.
@@ -95,8 +115,8 @@ func (r *Reader) CheckResumed() error {
 }
 
 // Take returns the parts that the stream's next event causes.
-func (r *Reader) Take(e *event.Event) (parts []Part, err error) {
-	d, ok := Parse(e)
+func (r *Reader) Take(e *event.Recorded) (parts []Part, err error) {
+	d, ok := Parse(&e.Event)
 	if !ok {
 		return nil, nil
 	}
@@ -104,7 +124,11 @@ func (r *Reader) Take(e *event.Event) (parts []Part, err error) {
 		return nil, err
 	}
 	parts = r.reach(d.Origin.Run, d.Origin.lastRevision())
-	part, err := r.callOf(&d).add(&d, e.Type == TypeDone)
+	c := r.callOf(&d, e.Position)
+	part, err := c.add(&d, e.Type == TypeDone)
+	if part != nil && part.Replaces && d.Index > 0 && r.after == "" {
+		part.Items, err = r.itemsOf(c, &d)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -120,6 +144,22 @@ func (r *Reader) Take(e *event.Event) (parts []Part, err error) {
 		r.after = ""
 	}
 	return nil, nil
+}
+
+// itemsOf reads the items of a try again, up to its last event.
+func (r *Reader) itemsOf(c *call, last *Data) (items []json.RawMessage, _ error) {
+	for e, err := range r.read(c.first) {
+		if err != nil {
+			return nil, err
+		}
+		if d, ok := Parse(&e.Event); ok && d.Try == last.Try && d.Index == len(items) {
+			items = append(items, d.Items...)
+		}
+		if len(items) >= last.Index {
+			return append(items, last.Items...), nil
+		}
+	}
+	return nil, c.deleted()
 }
 
 // CaughtUp returns the parts that clear the output which the runs before a run have left outdated. Call it when you have
@@ -154,7 +194,7 @@ func (r *Reader) accepts(o Origin) (bool, error) {
 	return r.newest <= o.Run && o.Run <= r.run.Number && !r.isUndone(o.History[0][0], math.MaxInt64), nil
 }
 
-func (r *Reader) callOf(d *Data) *call {
+func (r *Reader) callOf(d *Data, at event.Position) *call {
 	o := d.Origin
 	c := r.calls[o.Call]
 	if c == nil {
@@ -163,7 +203,7 @@ func (r *Reader) callOf(d *Data) *call {
 		r.order = append(r.order, c)
 	}
 	if c.run != o.Run {
-		*c = call{name: o.Call, step: d.Step, run: o.Run, tries: map[string][]json.RawMessage{}}
+		*c = call{name: o.Call, step: d.Step, run: o.Run, first: at, tries: map[string]int{}}
 	}
 	return c
 }
@@ -187,28 +227,26 @@ func (r *Reader) isUndone(revision, now event.Revision) bool {
 	return slices.ContainsFunc(r.run.Undone, func(u Range) bool { return u[0] <= revision && revision <= u[1] && u[1] < now })
 }
 
-// add collects an event's items. It returns nil if the event does not change what is shown.
+func (c *call) deleted() error {
+	return event.Errorf(event.CodeCompacted, "a part of the output of step %s was deleted", c.step)
+}
+
+// add counts an event's items, and returns them. It returns nil if the event does not change what is shown.
 func (c *call) add(d *Data, wins bool) (*Part, error) {
-	items, known := c.tries[d.Try]
-	if c.done || d.Index < len(items) {
+	count, known := c.tries[d.Try]
+	if c.done || d.Index < count {
 		return nil, nil
 	}
-	if d.Index > len(items) {
-		return nil, event.Errorf(event.CodeCompacted, "a part of the output of step %s was deleted", c.step)
+	if d.Index > count {
+		return nil, c.deleted()
 	}
-	items = append(items, d.Items...)
-	c.tries[d.Try] = items
-	part := &Part{Call: c.name, Step: c.step, Done: wins}
-	switch {
-	case d.Try == c.shown:
-		items = d.Items
-	case !known || wins:
-		c.shown = d.Try
-		part.Replaces = true
-	default:
+	c.tries[d.Try] = count + len(d.Items)
+	replaces := d.Try != c.shown
+	if replaces && known && !wins {
 		return nil, nil
 	}
-	part.Items = append([]json.RawMessage{}, items...)
+	c.shown = d.Try
+	part := &Part{Call: c.name, Step: c.step, Items: append([]json.RawMessage{}, d.Items...), Replaces: replaces, Done: wins}
 	if wins {
 		c.done, c.tries, c.revision = true, nil, d.Origin.lastRevision()
 	}

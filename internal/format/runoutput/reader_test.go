@@ -3,10 +3,12 @@ package runoutput
 import (
 	"cmp"
 	"encoding/json"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"weak"
 
 	"github.com/edri-io/edri/event"
 )
@@ -20,15 +22,23 @@ func done(o Origin, try string, count int) event.Event {
 	return Data{Origin: o, Try: try, Index: count}.Done()
 }
 
+func recorded(events ...event.Event) (stream []event.Recorded) {
+	for i, e := range events {
+		stream = append(stream, event.Recorded{Event: e, Position: event.Position(i + 1)})
+	}
+	return stream
+}
+
 // read reads the run 5.
 func read(runs []Run, events []event.Event, after string) (all []Part, err error) {
-	r, err := NewReader(5, after, func(number uint64) (Run, error) {
+	stream := recorded(events...)
+	r, err := NewReader(5, after, StreamOf(stream), func(number uint64) (Run, error) {
 		return runs[slices.IndexFunc(runs, func(r Run) bool { return r.Number == number })], nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range events {
+	for _, e := range stream {
 		parts, err := r.Take(&e)
 		if err != nil {
 			return nil, err
@@ -123,6 +133,31 @@ func TestAReaderReportsMissingOutput(t *testing.T) {
 		if _, err := read([]Run{{Number: 5, History: x.History}}, []event.Event{c.first}, c.after); event.CodeOf(err) != c.want {
 			t.Errorf("event %s after %q: got %v, want %s", c.first.ID, c.after, err, c.want)
 		}
+	}
+}
+
+func TestAReaderKeepsNoItemsAndReportsAWinnerThatWasDeleted(t *testing.T) {
+	x := Origin{5, "X", []Range{{1, 1}}}
+	long := Data{Origin: x, Try: "a", Items: []json.RawMessage{[]byte(strconv.Quote(strings.Repeat("a", 1000)))}}
+	stream := recorded(long.Part(), part(x, "a", 1), part(x, "b", 0), done(x, "a", 2))
+	r, err := NewReader(5, "", StreamOf(stream[1:]), func(uint64) (Run, error) { return Run{Number: 5, History: x.History}, nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	var items []weak.Pointer[byte]
+	for _, e := range stream[:3] {
+		parts, err := r.Take(&e)
+		if err != nil {
+			t.Fatal(err)
+		}
+		items = append(items, weak.Make(&parts[0].Items[0][0]))
+	}
+	runtime.GC()
+	if items[0].Value() != nil {
+		t.Error("the reader keeps an item of an unfinished call")
+	}
+	if parts, err := r.Take(&stream[3]); event.CodeOf(err) != event.CodeCompacted {
+		t.Errorf("got %s, %v, although the winner's first item is deleted", show(parts), err)
 	}
 }
 

@@ -4,6 +4,7 @@ import asyncio
 import logging
 import threading
 import unittest
+import weakref
 from contextlib import suppress
 from unittest.mock import patch
 
@@ -155,6 +156,14 @@ class Output(unittest.TestCase):
         self.assertEqual(shown(self.client.output(first.id)), ["second"])
         self.assertRaisesRegex(RuntimeError, "has ended", attempts[first.id].output, "late")
 
+    def test_a_frozen_worker_that_wins_has_all_its_items_shown(self):
+        run = self.client.start(poem, [[]])
+        self.cluster.result(run)
+        for attempt, index, items in ("a", 0, ["a1"]), ("b", 0, ["b1"]), ("a", 1, ["a2"]), ("b", 1, ["b2"]), ("a", 2, None), ("c", 0, ["c1"]):
+            event = written(attempt, index, items, run=str(run.number))
+            self.client.append("output/" + run.id, edri.Event(event.type, event.data))
+        self.assertEqual(shown(self.client.output(run)), ["a1", "a2"])
+
     def test_a_fast_writer_loses_nothing(self):
         self.assertEqual([i for i, _ in shown(self.client.output(self.client.start(job, "flood")))], list(range(100)))
 
@@ -186,7 +195,13 @@ class Collecting(unittest.TestCase):
     def test_a_frozen_worker_does_not_mix_with_its_successor(self):
         mixed = written("a", 0, ["a1"]), written("b", 0, ["b1"]), written("a", 1, ["a2"]), written("b", 1, ["b2"])
         self.assertEqual(collected(*mixed, mixed[-1]), ["b1", "b2"])
-        self.assertEqual(collected(*mixed, written("a", 2), written("c", 0, ["c1"])), ["a1", "a2"])
+
+    def test_the_items_of_an_unfinished_call_are_not_kept(self):
+        collector, item = Collector(""), threading.Event()
+        self.assertEqual(shown(collector.take(written("a", 0, [item]), ())), [item])
+        reference = weakref.ref(item)
+        del item
+        self.assertIsNone(reference())
 
     def test_a_reset_withdraws_the_calls_that_it_undoes(self):
         kept, undone = written("a", 0, ["kept"]), written("b", 0, ["undone"], call="1/2", history=[(1, 8)])

@@ -1,4 +1,4 @@
-// Reads a run's output. Several attempts of a step may write at the same time, so the reader collects their items apart.
+// Reads a run's output. Several attempts of a step may write at the same time, so the reader counts their items apart.
 
 import { EdriError, RunFailed } from "../errors.js";
 import { readEvents } from "../reader.js";
@@ -34,18 +34,23 @@ export interface OutputOptions {
 /** The first and last revisions of the pieces of a run's history. */
 type Ranges = number[][];
 
-interface Call<T> {
+interface Call {
   run: number;
   /** The revision of the step's result, or else the history's last revision when the call's attempt began. */
   revision: number;
   step: string;
-  tries: Map<string, T[]>;
+  /** The position of the call's first event. */
+  first: number;
+  /** The number of items of each try. */
+  tries: Map<string, number>;
   shown?: string;
   done: boolean;
 }
 
+const deleted = (call: Call) => new EdriError("compacted", `a part of the output of step ${call.step} has been deleted`);
+
 export class OutputReader<T> {
-  readonly #calls = new Map<string, Call<T>>();
+  readonly #calls = new Map<string, Call>();
   /** The latest known run of the chain that continue-as-new, resets and retries make. */
   #run: Message = {};
   #firstRun = 0;
@@ -120,22 +125,21 @@ export class OutputReader<T> {
     return run <= Number(this.#run.number) && run >= this.#newestWriter && !this.#isUndone(data.origin.history[0][0]);
   }
 
-  *#take({ type, id, data }: Recorded<Message>): Generator<OutputPart<T>> {
+  async *#take({ type, id, data, position: first }: Recorded<Message>): AsyncGenerator<OutputPart<T>, void> {
     const { origin, step, index = 0, items = [] } = data;
     const run = Number(origin.run);
     const revision = origin.history.at(-1)[1];
     yield* this.#reach(run, revision);
     let call = this.#calls.get(origin.call);
     if (call?.run !== run) {
-      call = { run, revision, step, tries: new Map(), done: false };
+      call = { run, revision, step, first, tries: new Map(), done: false };
       this.#calls.set(origin.call, call);
     }
     const isNew = !call.tries.has(data.try);
-    const collected = call.tries.get(data.try) ?? [];
-    if (call.done || index < collected.length) return;
-    if (index > collected.length) throw new EdriError("compacted", `a part of the output of step ${step} has been deleted`);
-    for (const item of items) collected.push(item);
-    call.tries.set(data.try, collected);
+    const count = call.tries.get(data.try) ?? 0;
+    if (call.done || index < count) return;
+    if (index > count) throw deleted(call);
+    call.tries.set(data.try, count + items.length);
     call.done = type === "output.done";
     const replaces = data.try !== call.shown;
     if (replaces && !isNew && !call.done) return;
@@ -146,8 +150,24 @@ export class OutputReader<T> {
     }
     const position = `${origin.run}/${id}`;
     this.#position = position;
-    if (this.#catchingUp) this.#catchingUp = position !== this.options.after;
-    else yield { call: origin.call, step, items: replaces ? [...collected] : items, replaces, done: call.done, position };
+    if (this.#catchingUp) {
+      this.#catchingUp = position !== this.options.after;
+      return;
+    }
+    const all = replaces && index > 0 ? (await this.#itemsOf(call, data.try, index)).concat(items) : items;
+    yield { call: origin.call, step, items: all, replaces, done: call.done, position };
+  }
+
+  /** Reads the first items of a try again. The reader keeps no items, because an older try rarely wins. */
+  async #itemsOf(call: Call, name: string, count: number): Promise<T[]> {
+    const items: T[] = [];
+    const query = { stream: `output/${this.#run.id}`, start: call.first, signal: this.options.signal };
+    for await (const { data } of readEvents<Message>(this.transport, query, false)) {
+      if (data?.try !== name || (data.index ?? 0) !== items.length) continue;
+      for (const item of data.items ?? []) items.push(item);
+      if (items.length >= count) return items;
+    }
+    throw deleted(call);
   }
 
   /** Moves on to a later run. Withdraws the calls that a repair has discarded, and the calls without a result. */
@@ -162,7 +182,7 @@ export class OutputReader<T> {
     return this.#ranges("undone").some(([from, to]) => from <= revision && revision <= to && to < now);
   }
 
-  *#withdraw(selects: (call: Call<T>) => boolean): Generator<OutputPart<T>> {
+  *#withdraw(selects: (call: Call) => boolean): Generator<OutputPart<T>> {
     for (const [name, call] of this.#calls) {
       if (!selects(call)) continue;
       this.#calls.delete(name);

@@ -5,11 +5,12 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import AsyncGenerator
+from typing import Any
 
 from ..._errors import Error
 from ..._reader import read_batches
 from ..._transport import Transport, Tries
-from ..._values import Message, Run
+from ..._values import Message, Recorded, Run
 from ..checks.options import checked
 from ..connection.io import Connection
 from ..operations.run_names import encode_run
@@ -90,6 +91,8 @@ class _Reader:
                     if await self._belongs(event.data["origin"], first):
                         for part in self._collector.take(event, _ranges(self._run, "undone")):
                             self._silence = _SILENCE_AFTER_RESULT_SECONDS if part.done else _SILENCE_SECONDS
+                            if part.replaces and part.done and event.data.get("index"):
+                                part.items[:0] = await self._items_before(event, self._collector.first_position(part.call))
                             yield part
                 self._cursor = batch.cursor
                 # The step of a terminated run may go on writing, and leave no silence.
@@ -97,6 +100,21 @@ class _Reader:
                     return
         finally:
             await batches.aclose()
+
+    async def _items_before(self, last: Recorded, start: int) -> list[Any]:
+        """Reads the items of an attempt again. That is rare: the attempt has won although a later one had begun."""
+        items: list[Any] = []
+        batches = read_batches(self._transport, {"stream": last.stream, "from": start}, None, "")
+        try:
+            async for batch in batches:
+                for event in filter(is_output, batch.events):
+                    if event.data["try"] == last.data["try"] and event.data.get("index", 0) == len(items):
+                        items += event.data.get("items") or []
+                    if len(items) >= last.data["index"]:
+                        return items
+        finally:
+            await batches.aclose()
+        raise Error("compacted", f"the stream {last.stream} has lost items of step {last.data.get('step', '')}")
 
     async def _receive(self, connection: Connection, timeout: float) -> bytes | None:
         data = await connection.receive(min(timeout, self._silence))

@@ -34,7 +34,10 @@ class _Call:
     revision: int
     """The revision of the step's result, or else the end of the run's history when the attempt began."""
     step: str
-    tries: dict[str, list[Any]] = field(default_factory=dict)
+    first: int
+    """The position of the call's first event."""
+    tries: dict[str, int] = field(default_factory=dict)
+    """The number of items of each attempt."""
     shown: str | None = None
     done: bool = False
 
@@ -57,9 +60,10 @@ def is_output(event: Recorded) -> bool:
 
 
 class Collector:
-    """Collects items by attempt, since a frozen worker can wake up and write between the items of its successor.
+    """Counts items by attempt, since a frozen worker can wake up and write between the items of its successor.
 
-    It shows the newest attempt of each call, and finally the attempt whose result was committed.
+    It shows the newest attempt of each call, and finally the attempt whose result was committed. It keeps no items, so
+    a part has only the items of its own event, even if it returns to an earlier attempt.
     """
 
     def __init__(self, after: str) -> None:
@@ -79,13 +83,16 @@ class Collector:
         yield from self.reach(run, [(low, high) for low, high in undone if high < origin["history"][-1][1]])
         call = self._calls.get(name)
         if not call or call.run != run:
-            call = self._calls[name] = _Call(run, origin["history"][-1][1], event.data.get("step", ""))
+            call = self._calls[name] = _Call(run, origin["history"][-1][1], event.data.get("step", ""), event.position)
         if part := _add(call, name, event):
             self._position = part.position
             if not self.skips_to:
                 yield part
             elif self.skips_to == part.position:
                 self.skips_to = ""
+
+    def first_position(self, call: str) -> int:
+        return self._calls[call].first
 
     def reach(self, run: int, undone: Sequence[tuple[int, int]]) -> Iterator[OutputPart]:
         """Moves on to a later run. Withdraws the calls that a repair has discarded, and the calls without a result."""
@@ -114,12 +121,12 @@ def _add(call: _Call, name: str, event: Recorded) -> OutputPart | None:
         return None
     attempt, index, items = event.data["try"], event.data.get("index", 0), event.data.get("items") or []
     is_new = attempt not in call.tries
-    collected = call.tries.setdefault(attempt, [])
-    if index < len(collected):
+    count = call.tries.setdefault(attempt, 0)
+    if index < count:
         return None
-    if index > len(collected):
+    if index > count:
         raise Error("compacted", f"the stream {event.stream} has lost items of step {call.step}")
-    collected += items
+    call.tries[attempt] += len(items)
     if event.type == "output.done":
         call.done = True
         call.revision = event.data["origin"]["history"][-1][1]
@@ -128,4 +135,4 @@ def _add(call: _Call, name: str, event: Recorded) -> OutputPart | None:
     if replaces and not is_new and not call.done:
         return None
     call.shown = attempt
-    return OutputPart(name, call.step, list(collected if replaces else items), replaces, call.done, f"{call.run}/{event.id}")
+    return OutputPart(name, call.step, list(items), replaces, call.done, f"{call.run}/{event.id}")
