@@ -10,7 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -88,6 +91,25 @@ func TestFollowedOutputSaysWhatARetryReplaces(t *testing.T) {
 	got := string(draft) + string(sure(io.ReadAll(printed)))
 	want := "a draft\ndiscard the output of step answer above: that attempt does not count\nHello, world\ncost:\n{\"tokens\":2}\n"
 	if got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestTheOutputOfOverlappingCallsIsPrintedCallByCall(t *testing.T) {
+	slow.Test(t)
+	r := newRestorable(t)
+	r.startRuns("o-1")
+	c := r.client(io.Discard)
+	started := sure(c.Run(t.Context(), client.RunID{ID: "o-1"}, client.Linearizable))
+	counts := map[string]int{}
+	for _, item := range [][2]string{{"a", `"one"`}, {"b", `"two"`}, {"a", `1`}, {"b", `""`}, {"b", `"three"`}, {"a", `"four"`}} {
+		call := item[0]
+		origin := runoutput.Origin{Run: started.Number, Call: call, History: []runoutput.Range{{1, 1}}}
+		part := runoutput.Data{Origin: origin, Try: call, Index: counts[call], Items: []json.RawMessage{[]byte(item[1])}}.Part()
+		sure(c.Append(t.Context(), workflows.OutputStream("o-1"), event.ExpectAny, part))
+		counts[call]++
+	}
+	if got, want := r.says(exitOK, "workflow output o-1"), "one\n1\nfour\ntwothree\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -3,6 +3,7 @@ package workflow
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/cmd/edri/internal/app"
@@ -20,14 +21,9 @@ type outputText struct {
 }
 
 func (t *outputText) printRun(ctx context.Context, c *client.Client, run client.RunID, follow bool) error {
-	calls, position, err := storedCalls(ctx, c, run)
+	position, err := t.printStored(ctx, c, run)
 	if err != nil {
 		return err
-	}
-	for _, call := range calls {
-		if err := t.print(*call); err != nil {
-			return err
-		}
 	}
 	if !follow {
 		return t.endLine()
@@ -80,25 +76,75 @@ func (t *outputText) write(text []byte) error {
 	return output.WrapWrite(err)
 }
 
-// storedCalls merges the stored parts into one part for each call, which lacks the items that were replaced. It also
-// returns the position at which to resume.
-func storedCalls(ctx context.Context, c *client.Client, run client.RunID) (calls []*workflows.OutputPart, position string, _ error) {
-	byName := map[string]*workflows.OutputPart{}
+// storedCall has the text of a call, without the items that were replaced.
+type storedCall struct {
+	name   string
+	pieces []output.Piece
+	last   []byte // the last byte of the text, if any
+}
+
+// printStored prints the stored output call by call, and returns the position at which to resume. It first holds the
+// text back, because calls can overlap, and because a later part can replace a call's text.
+func (t *outputText) printStored(ctx context.Context, c *client.Client, run client.RunID) (position string, _ error) {
+	held := output.Hold(t.app.Stdout, true)
+	defer held.Discard()
+	var calls []*storedCall
+	byName := map[string]*storedCall{}
 	for part, err := range c.StoredOutput(ctx, run, "") {
 		if err != nil {
-			return nil, "", err
+			return "", err
 		}
-		call := byName[part.Call]
-		if call == nil {
-			call = &workflows.OutputPart{Call: part.Call, Step: part.Step}
-			byName[part.Call] = call
-			calls = append(calls, call)
+		if byName[part.Call] == nil {
+			byName[part.Call] = &storedCall{name: part.Call}
+			calls = append(calls, byName[part.Call])
 		}
-		if part.Replaces {
-			call.Items = nil
+		if err := byName[part.Call].add(part, held); err != nil {
+			return "", err
 		}
-		call.Items = append(call.Items, part.Items...)
 		position = part.Position
 	}
-	return calls, position, nil
+	for _, call := range calls {
+		if err := t.printCall(call, held); err != nil {
+			return "", err
+		}
+	}
+	return position, nil
+}
+
+func (c *storedCall) add(part workflows.OutputPart, held *output.Held) error {
+	if part.Replaces {
+		c.pieces, c.last = nil, nil
+	}
+	if len(part.Items) == 0 {
+		return nil
+	}
+	text := c.last
+	for _, item := range part.Items {
+		text = explain.AppendOutput(text, item)
+	}
+	piece, err := held.Keep(text[len(c.last):])
+	c.pieces = append(c.pieces, piece)
+	c.last = slices.Clone(text[max(len(text)-1, 0):])
+	return err
+}
+
+func (t *outputText) printCall(call *storedCall, held *output.Held) error {
+	if len(call.pieces) == 0 {
+		return nil
+	}
+	if err := t.endLine(); err != nil {
+		return err
+	}
+	t.call = call.name
+	t.printed[call.name] = true
+	for _, piece := range call.pieces {
+		text, err := held.Piece(piece)
+		if err == nil {
+			err = t.write(text)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
