@@ -82,8 +82,8 @@ func (s *scaleBench) runClient(ctx context.Context, r *scaleRow, job scale.Job) 
 	isWrong := func(handled int) bool { return handled < job.N || r.Exact && handled > job.N }
 	if r.via == "console" {
 		page, err := job.Page(ctx, expand(r.Page))
-		if err == nil && !bytes.Contains(page, []byte(job.Name)) {
-			err = fmt.Errorf("the page does not show %s", job.Name)
+		if err == nil && (!bytes.Contains(page, []byte(job.Name)) || !bytes.Contains(page, []byte(r.Shows))) {
+			err = fmt.Errorf("the page does not show %s %s", job.Name, r.Shows)
 		}
 		return cost, err
 	}

@@ -52,6 +52,7 @@ type Case struct {
 	Command string
 	Says    string // a part of the command's output
 	Page    string // of the console; it must show $name
+	Shows   string // a further part of the page
 }
 
 // Features is the table of all cases. In each feature, the cases that only read come first.
@@ -122,7 +123,7 @@ var Features = []Feature{
 		{Name: "drain", Await: Job.awaitEmptyQueue, Command: "queues resume $name"},
 	}},
 	{Name: "output", Usual: 10_000, Bytes: itemBytes, Fill: Job.fillOutput, Cases: []Case{
-		{Name: "read", Exact: true, Go: Job.readOutput, SDKs: true, Command: "workflow output $name", Page: "run?id=$name"},
+		{Name: "read", Exact: true, Go: Job.readOutput, SDKs: true, Command: "workflow output $name", Page: "run?id=$name", Shows: "<pre>…"},
 		{Name: "write", Share: 2, Exact: true, Go: Job.writeOutput},
 	}},
 	{Name: "history", Usual: 100, Bytes: resultBytes, Fill: Job.fillHistory, Cases: []Case{
