@@ -66,10 +66,14 @@ type call struct {
 	name, step string
 	run        uint64
 	revision   event.Revision // of its result, once it is done
-	first      event.Position // of its first event
-	tries      map[string]int // the number of items of each try
-	shown      string         // a try
+	tries      map[string]try
+	shown      string // a try
 	done       bool
+}
+
+type try struct {
+	first event.Position // of its first event
+	items int
 }
 
 // NewReader returns a reader for a run, or for the run to which the position after belongs.
@@ -124,10 +128,11 @@ func (r *Reader) Take(e *event.Recorded) (parts []Part, err error) {
 		return nil, err
 	}
 	parts = r.reach(d.Origin.Run, d.Origin.lastRevision())
-	c := r.callOf(&d, e.Position)
-	part, err := c.add(&d, e.Type == TypeDone)
+	c := r.callOf(&d)
+	t := cmp.Or(c.tries[d.Try], try{first: e.Position})
+	part, err := c.add(&d, t, e.Type == TypeDone)
 	if part != nil && part.Replaces && d.Index > 0 && r.after == "" {
-		part.Items, err = r.itemsOf(c, &d)
+		part.Items, err = r.itemsOf(c, t.first, &d)
 	}
 	if err != nil {
 		return nil, err
@@ -147,8 +152,8 @@ func (r *Reader) Take(e *event.Recorded) (parts []Part, err error) {
 }
 
 // itemsOf reads the items of a try again, up to its last event.
-func (r *Reader) itemsOf(c *call, last *Data) (items []json.RawMessage, _ error) {
-	for e, err := range r.read(c.first) {
+func (r *Reader) itemsOf(c *call, first event.Position, last *Data) (items []json.RawMessage, _ error) {
+	for e, err := range r.read(first) {
 		if err != nil {
 			return nil, err
 		}
@@ -194,7 +199,7 @@ func (r *Reader) accepts(o Origin) (bool, error) {
 	return r.newest <= o.Run && o.Run <= r.run.Number && !r.isUndone(o.History[0][0], math.MaxInt64), nil
 }
 
-func (r *Reader) callOf(d *Data, at event.Position) *call {
+func (r *Reader) callOf(d *Data) *call {
 	o := d.Origin
 	c := r.calls[o.Call]
 	if c == nil {
@@ -203,7 +208,7 @@ func (r *Reader) callOf(d *Data, at event.Position) *call {
 		r.order = append(r.order, c)
 	}
 	if c.run != o.Run {
-		*c = call{name: o.Call, step: d.Step, run: o.Run, first: at, tries: map[string]int{}}
+		*c = call{name: o.Call, step: d.Step, run: o.Run, tries: map[string]try{}}
 	}
 	return c
 }
@@ -232,15 +237,15 @@ func (c *call) deleted() error {
 }
 
 // add counts an event's items, and returns them. It returns nil if the event does not change what is shown.
-func (c *call) add(d *Data, wins bool) (*Part, error) {
-	count, known := c.tries[d.Try]
-	if c.done || d.Index < count {
+func (c *call) add(d *Data, t try, wins bool) (*Part, error) {
+	_, known := c.tries[d.Try]
+	if c.done || d.Index < t.items {
 		return nil, nil
 	}
-	if d.Index > count {
+	if d.Index > t.items {
 		return nil, c.deleted()
 	}
-	c.tries[d.Try] = count + len(d.Items)
+	c.tries[d.Try] = try{t.first, t.items + len(d.Items)}
 	replaces := d.Try != c.shown
 	if replaces && known && !wins {
 		return nil, nil

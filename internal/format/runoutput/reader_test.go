@@ -3,6 +3,7 @@ package runoutput
 import (
 	"cmp"
 	"encoding/json"
+	"iter"
 	"runtime"
 	"slices"
 	"strconv"
@@ -167,4 +168,23 @@ func FuzzTake(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, first, second []byte) {
 		_, _ = read([]Run{{Number: 5, History: x.History}}, []event.Event{{Type: TypePart, Data: first}, {Type: TypeDone, Data: second}}, "")
 	})
+}
+
+func TestAWinnerIsShownAlthoughAnEarlierTryWasPurged(t *testing.T) {
+	x := Origin{5, "X", []Range{{10, 10}}}
+	stream := recorded(part(x, "a", 0), part(x, "b", 0), part(x, "c", 0), done(x, "b", 1))
+	purged := func(from event.Position) iter.Seq2[event.Recorded, error] {
+		if from < 2 {
+			t.Fatalf("the reader asks for the purged position %d", from)
+		}
+		return StreamOf(stream)(from)
+	}
+	r, err := NewReader(5, "", purged, func(uint64) (Run, error) { return Run{Number: 5, History: x.History}, nil })
+	var last []Part
+	for i := 0; i < len(stream) && err == nil; i++ {
+		last, err = r.Take(&stream[i])
+	}
+	if got := show(last); err != nil || got != "X=b0!" {
+		t.Errorf("got %s, %v, want X=b0!", got, err)
+	}
 }

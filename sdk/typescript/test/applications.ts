@@ -154,6 +154,22 @@ test("a reset of an ended run keeps the output from before continue-as-new", asy
   deepEqual(shown(await take(client.output(run.id))), [...Array(200).keys()]);
 });
 
+test("a live reader shows all items of a frozen worker that wins, and no foreign items", async () => {
+  const run = await client.start(checked);
+  const origin = { run: String(run.number), call: "1/1", history: [[1, 1]] };
+  const write = (type: string, attempt: string, index: number, ...items: string[]) =>
+    client.append(`output/${run.id}`, { type, data: { origin, try: attempt, index, items } });
+  await write("output.part", "a", 0, "a1");
+  const reader = client.output(run);
+  deepEqual((await reader.next()).value?.items, ["a1"]);
+  await write("output.part", "b", 0, "b1");
+  await write("another.program", "a", 1, "foreign");
+  await write("output.part", "a", 1, "a2");
+  await write("output.done", "a", 2);
+  const parts = await take(reader, 2);
+  deepEqual(parts.map(({ items }) => items), [["b1"], ["a1", "a2"]]);
+});
+
 test("a signal aborts a read of output", async () => {
   const stop = new AbortController();
   const run = await client.start(checked);

@@ -39,13 +39,14 @@ interface Call {
   /** The revision of the step's result, or else the history's last revision when the call's attempt began. */
   revision: number;
   step: string;
-  /** The position of the call's first event. */
-  first: number;
-  /** The number of items of each try. */
-  tries: Map<string, number>;
+  /** The position of each try's first event, and the number of its items. */
+  tries: Map<string, { first: number; count: number }>;
   shown?: string;
   done: boolean;
 }
+
+const isOutput = ({ type, data }: Recorded<Message>): boolean =>
+  (type === "output.part" || type === "output.done") && !!data?.try && !!data.origin?.history?.length;
 
 const deleted = (call: Call) => new EdriError("compacted", `a part of the output of step ${call.step} has been deleted`);
 
@@ -111,37 +112,39 @@ export class OutputReader<T> {
   async *#readStream(follow: boolean, signal?: AbortSignal): AsyncGenerator<OutputPart<T>, void> {
     const query = { stream: `output/${this.#run.id}`, start: this.#nextEvent, signal };
     for await (const event of readEvents<Message>(this.transport, query, follow)) {
-      if (await this.#isOfThisRun(event)) yield* this.#take(event);
+      if (isOutput(event) && (await this.#isOfThisRun(event))) yield* this.#take(event);
       this.#nextEvent = event.position + 1;
     }
   }
 
   /** Runs that reuse an id share the stream, and a worker of a replaced run may still write to it. */
-  async #isOfThisRun({ type, data }: Recorded<Message>): Promise<boolean> {
-    if ((type !== "output.part" && type !== "output.done") || !data?.try || !data.origin?.history?.length) return false;
+  async #isOfThisRun({ data }: Recorded<Message>): Promise<boolean> {
     const run = Number(data.origin.run);
     if (run < this.#firstRun && data.origin.history[0][0] !== this.#firstRevision) return false;
     if (run > Number(this.#run.number)) await this.#findLatestRun();
     return run <= Number(this.#run.number) && run >= this.#newestWriter && !this.#isUndone(data.origin.history[0][0]);
   }
 
-  async *#take({ type, id, data, position: first }: Recorded<Message>): AsyncGenerator<OutputPart<T>, void> {
+  async *#take({ type, id, data, position: at }: Recorded<Message>): AsyncGenerator<OutputPart<T>, void> {
     const { origin, step, index = 0, items = [] } = data;
     const run = Number(origin.run);
     const revision = origin.history.at(-1)[1];
     yield* this.#reach(run, revision);
     let call = this.#calls.get(origin.call);
     if (call?.run !== run) {
-      call = { run, revision, step, first, tries: new Map(), done: false };
+      call = { run, revision, step, tries: new Map(), done: false };
       this.#calls.set(origin.call, call);
     }
     const isNew = !call.tries.has(data.try);
-    const count = call.tries.get(data.try) ?? 0;
+    const { first, count } = call.tries.get(data.try) ?? { first: at, count: 0 };
     if (call.done || index < count) return;
     if (index > count) throw deleted(call);
-    call.tries.set(data.try, count + items.length);
-    call.done = type === "output.done";
     const replaces = data.try !== call.shown;
+    const wins = type === "output.done";
+    // This comes before any change of the call, because #tail ignores a late error and the event is then taken again.
+    const earlier = replaces && wins && index > 0 && !this.#catchingUp ? await this.#itemsOf(call, data.try, first, index) : [];
+    call.tries.set(data.try, { first, count: count + items.length });
+    call.done = wins;
     if (replaces && !isNew && !call.done) return;
     call.shown = data.try;
     if (call.done) {
@@ -150,20 +153,17 @@ export class OutputReader<T> {
     }
     const position = `${origin.run}/${id}`;
     this.#position = position;
-    if (this.#catchingUp) {
-      this.#catchingUp = position !== this.options.after;
-      return;
-    }
-    const all = replaces && index > 0 ? (await this.#itemsOf(call, data.try, index)).concat(items) : items;
-    yield { call: origin.call, step, items: all, replaces, done: call.done, position };
+    if (this.#catchingUp) this.#catchingUp = position !== this.options.after;
+    else yield { call: origin.call, step, items: earlier.concat(items), replaces, done: call.done, position };
   }
 
   /** Reads the first items of a try again. The reader keeps no items, because an older try rarely wins. */
-  async #itemsOf(call: Call, name: string, count: number): Promise<T[]> {
+  async #itemsOf(call: Call, name: string, start: number, count: number): Promise<T[]> {
     const items: T[] = [];
-    const query = { stream: `output/${this.#run.id}`, start: call.first, signal: this.options.signal };
-    for await (const { data } of readEvents<Message>(this.transport, query, false)) {
-      if (data?.try !== name || (data.index ?? 0) !== items.length) continue;
+    const query = { stream: `output/${this.#run.id}`, start, signal: this.options.signal };
+    for await (const event of readEvents<Message>(this.transport, query, false)) {
+      const { data } = event;
+      if (!isOutput(event) || data.try !== name || (data.index ?? 0) !== items.length) continue;
       for (const item of data.items ?? []) items.push(item);
       if (items.length >= count) return items;
     }

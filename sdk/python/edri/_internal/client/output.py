@@ -92,7 +92,7 @@ class _Reader:
                         for part in self._collector.take(event, _ranges(self._run, "undone")):
                             self._silence = _SILENCE_AFTER_RESULT_SECONDS if part.done else _SILENCE_SECONDS
                             if part.replaces and part.done and event.data.get("index"):
-                                part.items[:0] = await self._items_before(event, self._collector.first_position(part.call))
+                                part.items[:0] = await self._items_before(event, part.call)
                             yield part
                 self._cursor = batch.cursor
                 # The step of a terminated run may go on writing, and leave no silence.
@@ -101,9 +101,10 @@ class _Reader:
         finally:
             await batches.aclose()
 
-    async def _items_before(self, last: Recorded, start: int) -> list[Any]:
+    async def _items_before(self, last: Recorded, call: str) -> list[Any]:
         """Reads the items of an attempt again. That is rare: the attempt has won although a later one had begun."""
         items: list[Any] = []
+        start = self._collector.first_position(call, last.data["try"])
         batches = read_batches(self._transport, {"stream": last.stream, "from": start}, None, "")
         try:
             async for batch in batches:

@@ -34,8 +34,8 @@ class _Call:
     revision: int
     """The revision of the step's result, or else the end of the run's history when the attempt began."""
     step: str
-    first: int
-    """The position of the call's first event."""
+    starts: dict[str, int] = field(default_factory=dict)
+    """The position of each attempt's first event."""
     tries: dict[str, int] = field(default_factory=dict)
     """The number of items of each attempt."""
     shown: str | None = None
@@ -83,7 +83,7 @@ class Collector:
         yield from self.reach(run, [(low, high) for low, high in undone if high < origin["history"][-1][1]])
         call = self._calls.get(name)
         if not call or call.run != run:
-            call = self._calls[name] = _Call(run, origin["history"][-1][1], event.data.get("step", ""), event.position)
+            call = self._calls[name] = _Call(run, origin["history"][-1][1], event.data.get("step", ""))
         if part := _add(call, name, event):
             self._position = part.position
             if not self.skips_to:
@@ -91,8 +91,8 @@ class Collector:
             elif self.skips_to == part.position:
                 self.skips_to = ""
 
-    def first_position(self, call: str) -> int:
-        return self._calls[call].first
+    def first_position(self, call: str, attempt: str) -> int:
+        return self._calls[call].starts[attempt]
 
     def reach(self, run: int, undone: Sequence[tuple[int, int]]) -> Iterator[OutputPart]:
         """Moves on to a later run. Withdraws the calls that a repair has discarded, and the calls without a result."""
@@ -121,6 +121,7 @@ def _add(call: _Call, name: str, event: Recorded) -> OutputPart | None:
         return None
     attempt, index, items = event.data["try"], event.data.get("index", 0), event.data.get("items") or []
     is_new = attempt not in call.tries
+    call.starts.setdefault(attempt, event.position)
     count = call.tries.setdefault(attempt, 0)
     if index < count:
         return None
