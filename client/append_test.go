@@ -480,8 +480,8 @@ func TestManyCallersShareFramesAndSessions(t *testing.T) {
 		if len(cluster.events) != 5000 {
 			t.Errorf("%d events are there, want 5000", len(cluster.events))
 		}
-		if len(cluster.sessions) > maxLanes {
-			t.Errorf("%d sessions, want at most %d", len(cluster.sessions), maxLanes)
+		if used := cluster.usedSessions(); used > maxLanes {
+			t.Errorf("%d sessions, want at most %d", used, maxLanes)
 		}
 		if cluster.frames > cluster.commits/3 {
 			t.Errorf("%d commits in %d frames: they are not coalesced", cluster.commits, cluster.frames)
