@@ -39,7 +39,7 @@ func errBlobChunk(p event.Position) error {
 	return e
 }
 
-// skipBlobChunks returns a finder that leaves the run's chunks of blobs out of what another finder yields. A nil finder
+// skipBlobChunks returns a finder that yields the positions of another finder, without the run's chunks of blobs. A nil finder
 // yields every position.
 func (f *file) skipBlobChunks(kind byte, r run, find finder, reverse bool) (finder, error) {
 	chunks, err := f.planRun(kind, r, &Query{Stream: BlobStream, Types: []string{BlobChunkType}, Reverse: reverse})

@@ -119,7 +119,8 @@
 // rarest list leads, the others skip to the positions that it finds, and no record is
 // read that a list excludes. The lists of a category's streams stand side by side: all of their
 // positions in a run are read at once, into a bit set (streamset.go). Once a Reader has met a chunk of a blob, it skips
-// further chunks by their posting lists, and so reads only those that no run covers yet. A Reader holds one bbolt read transaction at a time and checks
+// further chunks by their posting lists, and so reads only the chunks that no run covers yet.
+// A Reader holds one bbolt read transaction at a time and checks
 // as it goes that positions have no gap and that rows are whole.
 //
 // Damage comes out as store.ErrCorrupt with the file's name, never as a gap or a

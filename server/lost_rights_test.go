@@ -25,7 +25,7 @@ func (g *gate) letRead(streams ...string) {
 	g.fine(g.admin.SetRole(g.ctx, client.Role{Name: "team", Grants: []client.Grant{grant}}))
 }
 
-// wantRead compares the ids of a read's events, or its error's code. It returns its cursor, or the one in the error.
+// wantRead compares the ids of a read's events, or its error's code. It returns the read's or the error's cursor.
 func (g *gate) wantRead(c *client.Client, q client.Query, want string) (cursor string) {
 	g.Helper()
 	q.Type = "sold"

@@ -140,7 +140,7 @@ func Bindings(v *core.View) (list []Binding, err error) {
 	return list, err
 }
 
-// bindingsIn returns the roles of all principals, with those that hold without a row.
+// bindingsIn returns the roles of all principals, including the roles that hold without a row.
 func bindingsIn(rows *store.Iterator) (map[string][]string, error) {
 	roles := map[string][]string{Anonymous: firstBindings(Anonymous), FirstUser: firstBindings(FirstUser)}
 	err := rowsIn(rows, func(key, row []byte) (err error) {

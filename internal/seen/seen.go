@@ -32,7 +32,7 @@ func (n Name) String() string {
 // Revisions has the highest revision of each stream and key that a piece of work has seen in one epoch. A nil
 // Revisions records nothing.
 type Revisions struct {
-	outers    []*Revisions // also record what this one does
+	outers    []*Revisions // also get each revision that is recorded here
 	isAttempt bool
 	isForeign bool
 

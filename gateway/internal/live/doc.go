@@ -41,7 +41,7 @@
 // If the tail breaks, the hub resumes after its last event. If the cluster was restored, or missed events
 // were compacted, every viewer gets a reset and every cached value becomes stale. If the hub's role has lost a
 // permission, the hub continues at the journal's end with an empty memory. Pages are rendered again, and the viewers of
-// feeds catch up from the journal. The cluster denies that read to those whom the loss concerns, and they get a reset.
+// feeds catch up from the journal. The cluster denies that read for each hidden stream, whose clients get a reset.
 //
 // # Cost of a client
 //

@@ -301,7 +301,7 @@ const (
 	ConsoleSessions = 8
 	// RightsInSearchCursors lists the reader's permissions in the cursor of a read with a where. Older nodes refuse that.
 	RightsInSearchCursors = 8
-	// FormerRoles remembers a role that is changed or taken away, so that a read that resumes can tell what it would miss.
+	// FormerRoles remembers a role that is changed or taken away, so that a resumed read can detect a lost permission.
 	FormerRoles = 8
 	// PurgeBlocks stores the positions of purged single events as bitmaps.
 	PurgeBlocks = 8

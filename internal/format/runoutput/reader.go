@@ -236,7 +236,7 @@ func (c *call) deleted() error {
 	return event.Errorf(event.CodeCompacted, "a part of the output of step %s was deleted", c.step)
 }
 
-// add counts an event's items, and returns them. It returns nil if the event does not change what is shown.
+// add counts an event's items, and returns them. It returns nil if the event does not change the shown items.
 func (c *call) add(d *Data, t try, wins bool) (*Part, error) {
 	_, known := c.tries[d.Try]
 	if c.done || d.Index < t.items {

@@ -93,7 +93,7 @@ export class Seen {
 
 // It is used only after a restore, so it costs nothing until then.
 const current = new hooks.AsyncLocalStorage<Seen | undefined>();
-// The piece of work of each operation. It is sent later, and perhaps together with those of other work.
+// The piece of work of each operation. An operation is sent later, perhaps beside the operations of other work.
 const owners = new WeakMap<Message, Seen>();
 
 /** Returns undefined if no restore is known, so that nothing is noted. The reads also count for the outer work. */

@@ -34,7 +34,7 @@ func (c Caller) EventRights() (e EventRights) {
 	return e
 }
 
-// remembering are Rights that know what a principal could do earlier.
+// remembering are Rights that know a principal's earlier permissions.
 type remembering interface {
 	FormerRights(principal string, after event.Position) iter.Seq2[event.Position, *access.Rights]
 }

@@ -123,7 +123,7 @@ func (r *reliance) update(now auth.EventRights) {
 	}
 }
 
-// among returns those of a reader's permissions that matter to the read.
+// among returns the reader's permissions that matter to the read.
 func (r *reliance) among(readable func(pattern string) []core.Right) (rights []core.Right) {
 	for _, pattern := range r.patterns {
 		rights = append(rights, readable(pattern)...)
@@ -162,7 +162,7 @@ func (s *Scan) beginRelying(r reliance, now auth.EventRights, listed listedRight
 	return s.Reader.ExplainDenial(event.Errorf(event.CodeDenied, "%s, or do without these events and use the cursor %s", event.AsError(denied).Message, s.Cursor()))
 }
 
-// AcceptedAfter returns what BeginScanAccepting needs to continue this read after a position.
+// AcceptedAfter returns the accepted loss with which BeginScanAccepting continues this read after a position.
 func (s *Scan) AcceptedAfter(p event.Position) event.Position {
 	if s.reliance.accepted <= p {
 		return 0
@@ -211,7 +211,7 @@ func admit(reader auth.Caller, rights auth.EventRights, request *edriv1.ReadRequ
 	return request, listed, nil
 }
 
-// listedRights is what a cursor says about its reader's permissions.
+// listedRights is the part of a cursor that describes its reader's permissions.
 type listedRights struct {
 	rights   []core.Right
 	accepted event.Position // the read does without the permissions that were lost up to here
