@@ -19,9 +19,7 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/format/run"
-	"github.com/edri-io/edri/internal/seen"
 	"github.com/edri-io/edri/internal/worker/foreign"
-	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows/internal/attempt"
 	"github.com/edri-io/edri/workflows/internal/clustertime"
 	"github.com/edri-io/edri/workflows/internal/goroutines"
@@ -271,28 +269,6 @@ func (s *session) serve(ctx context.Context, conn run.Session) error {
 			return nil
 		}
 	}
-}
-
-// MovedTo implements run.RevisionGuard.
-func (s *session) MovedTo() event.Epoch {
-	if guard := s.lastGuard(); guard != nil {
-		return guard.MovedTo()
-	}
-	return event.Epoch{}
-}
-
-// CheckRevisions implements run.RevisionGuard.
-func (s *session) CheckRevisions(known *seen.Revisions, effects *managers.Effects) *event.Error {
-	if guard := s.lastGuard(); guard != nil {
-		return guard.CheckRevisions(known, effects)
-	}
-	return nil
-}
-
-func (s *session) lastGuard() run.RevisionGuard {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.guard
 }
 
 // begin makes conn the current connection to the leader, and resends the messages that the leader may not have received.
