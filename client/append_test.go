@@ -467,6 +467,7 @@ func TestManyCallersShareFramesAndSessions(t *testing.T) {
 	t.Parallel()
 	cluster := newFakeCluster(t, 1)
 	c := cluster.client(t, Config{})
+	c.cluster.SilenceAfter = time.Minute // if the opening of a session timed out, the client would open a second session
 	var callers sync.WaitGroup
 	for k := range 5000 {
 		callers.Go(func() {
@@ -480,8 +481,8 @@ func TestManyCallersShareFramesAndSessions(t *testing.T) {
 		if len(cluster.events) != 5000 {
 			t.Errorf("%d events are there, want 5000", len(cluster.events))
 		}
-		if used := cluster.usedSessions(); used > maxLanes {
-			t.Errorf("%d sessions, want at most %d", used, maxLanes)
+		if len(cluster.sessions) > maxLanes {
+			t.Errorf("%d sessions, want at most %d", len(cluster.sessions), maxLanes)
 		}
 		if cluster.frames > cluster.commits/3 {
 			t.Errorf("%d commits in %d frames: they are not coalesced", cluster.commits, cluster.frames)

@@ -356,16 +356,6 @@ func (c *fakeCluster) apply(m *edriv1.Commit) *edriv1.CommitResult {
 	return result
 }
 
-// usedSessions leaves out the sessions without a commit. A client abandons a session if its opening times out.
-func (c *fakeCluster) usedSessions() (n int) {
-	for _, s := range c.sessions {
-		if s.last > 0 {
-			n++
-		}
-	}
-	return n
-}
-
 func (c *fakeCluster) run(m *edriv1.Commit) *edriv1.CommitResult {
 	result := &edriv1.CommitResult{Session: m.Session, Sequence: m.Sequence}
 	for _, op := range m.Ops {
