@@ -210,12 +210,14 @@ func (f *Found) findPuts(v *core.View) error {
 }
 
 func (f *Found) findStreams(v *core.View) error {
+	var queries []log.Query // each query searches all segments, so the streams under a prefix share one
 	for _, prefix := range []string{"", scheduleStreamPrefix} {
 		streams, err := streamsUnder(v, prefix+f.scope.Owner)
 		if err != nil {
 			return err
 		}
 		f.streams = append(f.streams, streams...)
+		queries = append(queries, log.Query{Stream: prefix + f.scope.Owner}, log.Query{StreamPrefix: prefix + f.scope.Owner + "/"})
 	}
 	for _, name := range sortedSet(slices.Clone(f.scope.Streams)) {
 		s, err := v.Stream(name)
@@ -224,17 +226,28 @@ func (f *Found) findStreams(v *core.View) error {
 		}
 		if err == nil && !f.scope.owns(strings.TrimPrefix(name, scheduleStreamPrefix)) {
 			f.streams = append(f.streams, s)
+			queries = append(queries, log.Query{Stream: name})
 		}
 	}
-	for _, s := range f.streams {
-		before := f.Counts.Events
-		if err := read(v, log.Query{Stream: s.Name}, func(event.Position) bool { f.Counts.Events++; return true }); err != nil {
+	return f.countEvents(v, queries)
+}
+
+// countEvents counts the readable events that the queries select, and their streams.
+func (f *Found) countEvents(v *core.View, queries []log.Query) error {
+	streams := map[string]bool{}
+	for _, q := range queries {
+		err := read(v, q, func(r log.Record) bool {
+			f.Counts.Events++
+			if !streams[r.Stream] {
+				streams[strings.Clone(r.Stream)] = true
+			}
+			return true
+		})
+		if err != nil {
 			return err
 		}
-		if f.Counts.Events > before {
-			f.Counts.Streams++
-		}
 	}
+	f.Counts.Streams = uint64(len(streams))
 	return nil
 }
 
@@ -248,7 +261,7 @@ func (f *Found) findHistories(v *core.View) error {
 		for _, s := range streams {
 			id := strings.TrimPrefix(s.Name, prefix)
 			readable := f.histories[id]
-			err := read(v, log.Query{Stream: s.Name, Types: types}, func(event.Position) bool {
+			err := read(v, log.Query{Stream: s.Name, Types: types, To: s.Position, Reverse: true}, func(log.Record) bool {
 				readable = true
 				return false
 			})
@@ -274,15 +287,15 @@ func streamsUnder(v *core.View, name string) ([]core.StreamHead, error) {
 	return append(streams, s), err
 }
 
-// read passes the positions of the readable events that match a query to a function, until it returns false.
-func read(v *core.View, q log.Query, take func(event.Position) bool) error {
+// read passes the readable events that match a query to a function, until it returns false.
+func read(v *core.View, q log.Query, take func(log.Record) bool) error {
 	q.From = max(q.From, v.Journal().Begin(q))
 	if q.To != 0 && q.From > q.To {
 		return nil
 	}
 	r := v.Journal().Read(q)
 	defer r.Close()
-	for r.Next() && take(r.Record().Position) {
+	for r.Next() && take(r.Record()) {
 	}
 	return r.Err()
 }

@@ -333,8 +333,8 @@ func (d deleter) purgeDependents(ctx context.Context, s core.StreamHead) (positi
 	}
 	v = d.node.View()
 	defer v.Close()
-	err = read(v, log.Query{Stream: s.Name, To: s.Position}, func(p event.Position) bool {
-		positions = append(positions, p)
+	err = read(v, log.Query{Stream: s.Name, To: s.Position}, func(r log.Record) bool {
+		positions = append(positions, r.Position)
 		return true
 	})
 	return positions, err
