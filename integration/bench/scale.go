@@ -23,6 +23,8 @@ const (
 	leastTime = 20 * time.Millisecond
 	// leastHeld is the growth of memory below which a garbage collector's reserve explains it.
 	leastHeld = 40 << 20
+	// usualCommands is the usual size of a case that runs a command for each item. Fewer commands vary too much for a ratio.
+	usualCommands = 20
 )
 
 // scaleRow is a case through one interface, at the usual size and at ten times that size.
@@ -30,6 +32,7 @@ type scaleRow struct {
 	scale.Case
 	via   string
 	title string
+	usual int // number of stored items
 	bytes int // of the data at the usual size
 	costs [2]scaleCost
 }
@@ -79,7 +82,7 @@ func scaleRows(f scale.Feature, wanted *regexp.Regexp) (rows []*scaleRow) {
 		}
 		for _, via := range []string{"Go", "Python", "TypeScript", "HTTP", "command", "console"} {
 			if title := f.Name + "/" + c.Name + "/" + via; has[via] && wanted.MatchString(title) {
-				rows = append(rows, &scaleRow{Case: c, via: via, title: title, bytes: f.Usual * f.Bytes})
+				rows = append(rows, &scaleRow{Case: c, via: via, title: title, usual: f.Usual, bytes: f.Usual * f.Bytes})
 			}
 		}
 	}
@@ -131,7 +134,7 @@ func (r *scaleRow) repeats() bool { return r.via == "command" && strings.Contain
 // items returns the number of the row's items, for a number of stored items.
 func (r *scaleRow) items(stored int) int {
 	if r.repeats() {
-		return stored / r.Share / 100
+		return stored / r.usual * usualCommands
 	}
 	return stored / max(r.Share, 1)
 }

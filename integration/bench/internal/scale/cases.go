@@ -48,7 +48,7 @@ type Case struct {
 	SDKs     bool // Python and TypeScript have the case
 	// Command has the arguments of the command line, with the variables $name, $n, $file, $blob and $other. Double quotes
 	// enclose an argument with spaces. The command must print a line for each item, unless Says or Await is set. A command with the
-	// variable $i runs once for each 100 items.
+	// variable $i runs once for each item, and has fewer items.
 	Command string
 	Says    string // a part of the command's output
 	Page    string // of the console; it must show $name
