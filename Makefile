@@ -13,6 +13,8 @@ BUILD = GOGC=400 $(GO) build
 
 # Time for each fuzz target of `make fuzz`.
 FUZZTIME ?= 20s
+# The packages of `make fuzz`. A search finds them, because listing the tests of a package would compile them.
+FUZZED  ?= $(sort $(dir $(shell grep -rl --include='*_test.go' --exclude-dir=bin '^func Fuzz' .)))
 # What `make demo`, `make bench` and `make soak` pass on, such as ARGS='-rounds 5'.
 ARGS    ?=
 # The platforms of `make dist`, such as TARGETS=linux/amd64. Default: Linux and macOS, amd64 and arm64.
@@ -197,10 +199,10 @@ lint: $(BIN)/staticcheck $(GENERATORS) ## gofmt, go vet, staticcheck, generated 
 # Where the time ends while a worker is busy, go test before 1.27 says "context
 # deadline exceeded" and fails (golang/go#75804). With no input found that is none.
 .PHONY: fuzz
-fuzz: ## Run each fuzz target for FUZZTIME (default 20s)
+fuzz: ## Run each fuzz target for FUZZTIME (default 20s), in all packages or in those of FUZZED
 	@set -e; log=$$(mktemp); trap 'rm -f "$$log"' EXIT; \
-	for p in $$($(GO) list ./...); do \
-	  for f in $$($(GO) test -list '^Fuzz' $$p | grep '^Fuzz' || true); do \
+	for p in $(FUZZED); do \
+	  for f in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' $$p/*_test.go); do \
 	    echo "fuzz $$p $$f"; \
 	    $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x $$p >"$$log" 2>&1 || \
 	      { grep -qx ' *context deadline exceeded' "$$log" && ! grep -qi 'failing input\|panic' "$$log"; } || \
