@@ -371,6 +371,9 @@ func TestAnErasureWaitsOnlyForTheHandlersThatHaveItsEvents(t *testing.T) {
 	if e := must[client.OwnerErasure](t)(owner.Erasure(g.ctx)); e.Phase != "data" {
 		t.Errorf("the phase is %s while the handler works, want data", e.Phase)
 	}
+	if e := must[client.OwnerErasure](t)(owner.StartErasure(g.ctx, client.TerminateOpenRuns)); e.Phase != "data" {
+		t.Errorf("a repeated erasure without runs has the phase %s, want data", e.Phase)
+	}
 	close(release)
 	receipt := must[client.OwnerErasure](t)(owner.WaitErased(g.ctx, nil))
 	g.shows("0", events)

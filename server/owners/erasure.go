@@ -109,7 +109,6 @@ func Plan(v *core.View, request Erasure, needs func(...core.Right) error) (*Eras
 		return nil, err
 	}
 	e := &request
-	e.Phase = PhaseRuns
 	if latest != nil {
 		e.revision = latest.revision
 	}
@@ -128,6 +127,7 @@ func Plan(v *core.View, request Erasure, needs func(...core.Right) error) (*Eras
 	if err := needs(found.Rights()...); err != nil {
 		return nil, err
 	}
+	e.Phase = e.phaseFor(found)
 	e.Counts = e.Counts.atLeast(found.Counts) // so the first answer already says that runs are open
 	if e.OpenRuns == "" {
 		return e, cmp.Or(e.checkOpenRuns(found), e.checkUnresolved(found))
@@ -136,6 +136,14 @@ func Plan(v *core.View, request Erasure, needs func(...core.Right) error) (*Eras
 		e.LastRun = found.runs[len(found.runs)-1].Number
 	}
 	return e, nil
+}
+
+// phaseFor returns the phase that deletes the found data.
+func (e *Erasure) phaseFor(found *Found) string {
+	if found.Counts.OpenRuns > 0 || e.checkUnresolved(found) != nil {
+		return PhaseRuns
+	}
+	return PhaseData
 }
 
 func (e *Erasure) checkOpenRuns(found *Found) error {

@@ -231,10 +231,7 @@ func (l Leader) waitsForHandlers(e *Erasure, p *progress) (bool, error) {
 
 // record saves the phase, the counts and the unfound responses, before the data is deleted.
 func (l Leader) record(ctx context.Context, e *Erasure, found *Found, unfound []Unreached) error {
-	phase, counts := PhaseData, e.Counts.atLeast(found.Counts)
-	if found.Counts.OpenRuns > 0 || e.checkUnresolved(found) != nil {
-		phase = PhaseRuns
-	}
+	phase, counts := e.phaseFor(found), e.Counts.atLeast(found.Counts)
 	if phase == e.Phase && counts == e.Counts && len(unfound) == len(e.Unreached) {
 		return nil
 	}
