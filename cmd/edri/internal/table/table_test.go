@@ -46,6 +46,9 @@ func membersOf(t *testing.T, text string, table *Table, err error, member string
 		if errors.Is(err, io.EOF) {
 			return strings.Join(got, " ")
 		}
+		if err == nil && row.JSON == nil && row.Err == nil {
+			continue // the row has no value
+		}
 		var members map[string]json.RawMessage
 		if err := errors.Join(err, json.Unmarshal(row.JSON, &members)); err != nil {
 			t.Fatalf("%q gives %s: %v", text, row.JSON, err)
@@ -317,6 +320,7 @@ func TestMemoryDoesNotGrowWithTheFile(t *testing.T) {
 
 func FuzzEachRowIsAnEventOrAnError(f *testing.F) {
 	f.Add("Title\na;b;c\n1,5;\"x\n\";13 Feb 2024 1:00 PM+01\n;;\n2")
+	f.Add("a;b\n1;2\n-;\n")
 	f.Fuzz(func(t *testing.T, text string) { read(t, text, Options{}, "data") })
 }
 
