@@ -114,7 +114,7 @@ func (f *Found) Rights() []core.Right {
 		add(core.Write, core.Blobs, f.scope.Owner+"/*", "the blobs")
 	}
 	for _, b := range f.runBlobs {
-		add(core.Write, core.Blobs, b.ID, "a blob")
+		add(core.Write, core.Blobs, b.ID, "a blob named after a run outside the prefix")
 	}
 	for _, name := range f.schedules {
 		add(core.Define, core.Schedules, name, "a schedule")
