@@ -121,6 +121,19 @@ func (v *View) WithPurged() *View {
 	return &View{snapshot: &all}
 }
 
+// StreamOfDeleted returns the stream of the record at p if a purge or a rule has deleted its event, also after an erasure.
+// For a readable event, and below First, it returns "".
+func (v *View) StreamOfDeleted(p event.Position) (string, error) {
+	if p < v.First() {
+		return "", nil
+	}
+	r, err := v.stored(p)
+	if err != nil || !v.snapshot.purges.hides(&r) {
+		return "", err
+	}
+	return r.Stream, nil
+}
+
 // IsPurgedEvent reports whether the event at p was purged by its position, and not by a rule or a purge of its stream.
 func (v *View) IsPurgedEvent(p event.Position) bool { return v.snapshot.purges.HasEvent(p) }
 

@@ -36,20 +36,23 @@ func (v *View) Get(p event.Position) (Record, error) {
 	return r, err
 }
 
-func (v *View) get(p event.Position) (Record, error) {
+func (v *View) get(p event.Position) (Record, error) { return v.unlessPurged(v.stored(p)) }
+
+// stored returns the record at p, even if it is hidden or erased.
+func (v *View) stored(p event.Position) (Record, error) {
 	switch s := v.snapshot; {
 	case p < s.first():
 		return Record{}, v.missing(p)
 	case p > s.mark.Last:
 		return Record{}, event.Errorf(event.CodeNotFound, "position %d: the journal ends at %d", p, v.Last())
 	case p > s.durable:
-		return v.unlessPurged(s.at(p).Clone(), nil)
+		return s.at(p).Clone(), nil
 	default:
 		i := s.find(p)
 		if i < 0 {
 			return Record{}, v.missing(p)
 		}
-		return v.unlessPurged(readOne(s.segments[i].segment, p))
+		return readOne(s.segments[i].segment, p)
 	}
 }
 

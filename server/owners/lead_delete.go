@@ -204,6 +204,9 @@ func (d deleter) deleteRuns(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := collect(func(v *core.View) ([]event.Position, error) { return engine.OrphanedRequests(v, d.found.scope.Owner) }); err != nil {
+		return err
+	}
 	return d.purge(ctx, positions, nil)
 }
 

@@ -29,6 +29,12 @@ func DeletedRunData(v *core.View, id string) ([]event.Position, error) {
 	return retention.DeletedRunData(v, id)
 }
 
+// OrphanedRequests returns the requests and responses of the runs whose histories a rule or the purge of a stream has
+// deleted. It takes the run with an id, and the runs below that id. DeletedRunData needs the history to find these events.
+func OrphanedRequests(v *core.View, id string) ([]event.Position, error) {
+	return retention.OrphanedRequests(v, id)
+}
+
 // LateOutput returns the output from a position on whose history is purged. Call it after a purge of DeletedRunData or
 // EndedRunData, because a step may have written more since that search. It takes the ids of the purged runs by their
 // numbers, and returns their output (own) apart from that of other runs.

@@ -1,0 +1,65 @@
+package retention
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/run"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// OrphanedRequests returns the requests, with their responses, of the runs whose histories a rule or the purge of a stream has
+// deleted. It takes the run with an id, and the runs below that id. An event comes before the events by which it was found.
+//
+// No index leads to these histories: a rule drops the rows of their streams, and an erasure drops their posting lists. But a
+// request directly follows the history event that records it, and even an erased record keeps its stream. So the search
+// reads the events of all workflows.
+func OrphanedRequests(v *core.View, id string) ([]event.Position, error) {
+	history := run.HistoryStream(id)
+	last := v.Journal().Deleted(log.Query{StreamPrefix: history}, func(string) bool { return false })
+	if last < v.Journal().First() {
+		return nil, nil
+	}
+	s := newDataSearch(v, family{}, 0)
+	workflows := v.Scan(rows.Table, []byte{rows.KindDefinition}, []byte{rows.KindDefinition + 1}, false)
+	defer workflows.Close()
+	for workflows.Next() {
+		source := run.SourceOf(string(workflows.Key()[1:]))
+		if err := s.searchOrphanedRequests(log.Query{Source: source, To: last + 1}, history); err != nil {
+			return nil, err
+		}
+	}
+	if err := workflows.Err(); err != nil {
+		return nil, err
+	}
+	s.related.Unanswered, s.related.Thorough = slices.Clone(s.related.Events), true
+	first, err := s.dependents()
+	return slices.Concat(first, s.requests), err
+}
+
+// searchOrphanedRequests takes the requests that follow a deleted event of a history, or of a history below that name.
+func (s *dataSearch) searchOrphanedRequests(q log.Query, history string) error {
+	r := s.journal.Read(q)
+	defer r.Close()
+	for r.Next() {
+		rec := r.Record()
+		h, err := event.ScanHeader(rec.Event)
+		if err != nil {
+			return err
+		}
+		if string(h.Kind) != event.KindRequest {
+			continue
+		}
+		stream, err := s.view.Journal().StreamOfDeleted(rec.Position - 1)
+		if err != nil {
+			return err
+		}
+		if strings.HasPrefix(stream+"/", history+"/") {
+			s.take(&s.requests, &rec)
+		}
+	}
+	return r.Err()
+}
