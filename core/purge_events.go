@@ -131,6 +131,8 @@ type Related struct {
 	Unanswered []event.Position
 	// Thorough also finds responses that lack their request's correlation id. That may take long.
 	Thorough bool
+	// Streams adds the events that a rule or a purge has deleted from these streams, and from the streams below these names.
+	Streams []string
 }
 
 // DependentsOf is like Dependents, for single events. It returns the positions of the events that go with them.

@@ -121,17 +121,17 @@ func (v *View) WithPurged() *View {
 	return &View{snapshot: &all}
 }
 
-// StreamOfDeleted returns the stream of the record at p if a purge or a rule has deleted its event, also after an erasure.
-// For a readable event, and below First, it returns "".
-func (v *View) StreamOfDeleted(p event.Position) (string, error) {
+// StampOfDeleted returns the stamp of the record at p, if its event is deleted and belonged to a stream or to a stream below
+// that name. Otherwise it returns 0. It also works after an erasure, but not below First.
+func (v *View) StampOfDeleted(p event.Position, stream string) (int64, error) {
 	if p < v.First() {
-		return "", nil
+		return 0, nil
 	}
 	r, err := v.stored(p)
-	if err != nil || !v.snapshot.purges.hides(&r) {
-		return "", err
+	if err != nil || !v.snapshot.purges.hides(&r) || !strings.HasPrefix(r.Stream+"/", stream+"/") {
+		return 0, err
 	}
-	return r.Stream, nil
+	return r.Stamp, nil
 }
 
 // IsPurgedEvent reports whether the event at p was purged by its position, and not by a rule or a purge of its stream.

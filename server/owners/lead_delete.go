@@ -204,7 +204,7 @@ func (d deleter) deleteRuns(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := collect(func(v *core.View) ([]event.Position, error) { return engine.OrphanedRequests(v, d.found.scope.Owner) }); err != nil {
+	if err := collect(d.found.scope.orphans); err != nil {
 		return err
 	}
 	return d.purge(ctx, positions, nil)

@@ -62,3 +62,22 @@ func (s *answerSearch) addReports(failed event.Position) error {
 	}
 	return nil
 }
+
+// addReportsOfDeleted is addReports for the deleted events of a stream, and of the streams below that name.
+func (s *answerSearch) addReportsOfDeleted(stream string) error {
+	journal := s.view.Journal()
+	last := journal.Deleted(log.Query{StreamPrefix: stream}, func(string) bool { return false })
+	for _, r := range s.reports {
+		if r.failed > last {
+			break
+		}
+		stamp, err := journal.StampOfDeleted(r.failed, stream)
+		if stamp != 0 {
+			err = s.addReports(r.failed)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -65,6 +65,11 @@ func (r *Reports) DependentsOf(v *core.View, of core.Related) (_ []event.Positio
 	if s.reports, err = r.update(s); err != nil {
 		return nil, err
 	}
+	for _, stream := range of.Streams {
+		if err := s.addReportsOfDeleted(stream); err != nil {
+			return nil, err
+		}
+	}
 	for _, p := range slices.Concat(of.Events, s.found) {
 		if err := s.addReports(p); err != nil {
 			return nil, err

@@ -2,7 +2,6 @@ package retention
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -19,7 +18,8 @@ import (
 // reads the events of all workflows.
 func OrphanedRequests(v *core.View, id string) ([]event.Position, error) {
 	history := run.HistoryStream(id)
-	last := v.Journal().Deleted(log.Query{StreamPrefix: history}, func(string) bool { return false })
+	sent := log.Query{StreamPrefix: history, Types: []string{run.HistoryPrefix + run.KindRequestSent}}
+	last := v.Journal().Deleted(sent, func(string) bool { return false })
 	if last < v.Journal().First() {
 		return nil, nil
 	}
@@ -50,14 +50,14 @@ func (s *dataSearch) searchOrphanedRequests(q log.Query, history string) error {
 		if err != nil {
 			return err
 		}
-		if string(h.Kind) != event.KindRequest {
+		if string(h.Kind) != event.KindRequest || s.view.Journal().IsPurgedEvent(rec.Position) { // its responses went first
 			continue
 		}
-		stream, err := s.view.Journal().StreamOfDeleted(rec.Position - 1)
+		stamp, err := s.view.Journal().StampOfDeleted(rec.Position-1, history)
 		if err != nil {
 			return err
 		}
-		if strings.HasPrefix(stream+"/", history+"/") {
+		if stamp == rec.Stamp {
 			s.take(&s.requests, &rec)
 		}
 	}

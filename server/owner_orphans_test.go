@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/edri-io/edri/core/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -68,5 +70,34 @@ func TestAnErasureTakesTheRequestsOfDeletedHistories(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestAnErasureTakesTheDeadLetterReportsOfExpiredEvents(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	m := must[*managers.Manager](t)(managers.New("mails", managers.Config{Start: managers.Start{First: true}}))
+	managers.Handle(m, "signed.up", func(_ context.Context, d managers.Delivery) (managers.Effects, error) {
+		return managers.Effects{}, managers.Reject(errors.New("no address for " + d.ID))
+	})
+	ctx, cancel := context.WithCancel(g.ctx)
+	ended := make(chan error, 1)
+	go func() { ended <- m.Run(ctx, g.admin) }()
+	g.put("customer/a/profile", "signed.up", "ann")
+	g.put("customer/ab", "signed.up", "bob")
+	reports := client.Query{Type: "edri.deadletter"}
+	g.awaitCount(2, reports)
+	cancel()
+	<-ended
+	g.fine(g.admin.DeleteSubscription(g.ctx, "mails"))
+	must[[]client.RetentionRule](t)(g.admin.SetRetentionRule(g.ctx, client.RetentionRule{StreamPrefix: "customer/", Age: time.Second}))
+	g.awaitCount(0, client.Query{StreamPrefix: "customer/"})
+	g.fine(g.admin.WaitErased(g.ctx, must[event.Position](t)(g.admin.Erase(g.ctx)), nil))
+	g.awaitCount(2, reports)
+
+	must[client.OwnerErasure](t)(g.admin.Owner("customer/a").Erase(g.ctx, client.RefuseOpenRuns))
+	if left := g.read(access.Admin, reports); len(left) != 1 || !strings.Contains(string(left[0].Data), "bob") {
+		t.Errorf("got the reports %v, want only bob's", left)
 	}
 }
