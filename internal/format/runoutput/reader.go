@@ -201,13 +201,13 @@ func (r *Reader) accepts(o Origin) (bool, error) {
 
 func (r *Reader) callOf(d *Data) *call {
 	o := d.Origin
-	c := r.calls[o.Call]
-	if c == nil {
+	c, known := r.calls[o.Call]
+	if !known {
 		c = &call{}
 		r.calls[o.Call] = c
 		r.order = append(r.order, c)
 	}
-	if c.run != o.Run {
+	if !known || c.run != o.Run {
 		*c = call{name: o.Call, step: d.Step, run: o.Run, tries: map[string]try{}}
 	}
 	return c

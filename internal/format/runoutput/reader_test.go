@@ -165,6 +165,7 @@ func TestAReaderKeepsNoItemsAndReportsAWinnerThatWasDeleted(t *testing.T) {
 func FuzzTake(f *testing.F) {
 	x := Origin{5, "X", []Range{{1, 1}}}
 	f.Add(part(x, "a", 0).Data, done(x, "a", 1).Data)
+	f.Add(part(Origin{0, "X", x.History}, "a", 0).Data, done(x, "a", 1).Data)
 	f.Fuzz(func(_ *testing.T, first, second []byte) {
 		_, _ = read([]Run{{Number: 5, History: x.History}}, []event.Event{{Type: TypePart, Data: first}, {Type: TypeDone, Data: second}}, "")
 	})
