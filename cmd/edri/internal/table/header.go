@@ -43,7 +43,7 @@ func (t *Table) checkHeader(first record) {
 
 // checkJoinedHeader doubts a row with the header's names in another order. The rows below it would fill the wrong columns.
 func (t *Table) checkJoinedHeader(r record) {
-	if t.options.HeaderLine != 0 || t.options.Columns != nil || t.named < 2 || r.extent() != t.named || !slices.Contains(t.names, trim(r.cells[0])) {
+	if t.options.HeaderLine != 0 || t.options.Columns != nil || t.named < 2 || r.extent() != t.named || !slices.Contains(t.names[:t.named], trim(r.cells[0])) {
 		return
 	}
 	cells := make([]string, t.named)
