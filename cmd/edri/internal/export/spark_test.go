@@ -1,6 +1,7 @@
 package export
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -9,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/edri-io/edri/cmd/edri/internal/eventrow"
 )
@@ -61,10 +64,30 @@ func filtersOn(field parquet.Field, pivot parquet.Value) map[string]func(parquet
 	return filters
 }
 
+// withNullPages changes a file's page index to say that no page has a value. Old files said that of pages with values.
+func withNullPages(content []byte) []byte {
+	file := must(parquet.OpenFile(bytes.NewReader(content), int64(len(content))))
+	for _, group := range file.Metadata().RowGroups {
+		for _, chunk := range group.Columns {
+			stored := content[chunk.ColumnIndexOffset:][:chunk.ColumnIndexLength]
+			if len(stored) == 0 {
+				continue
+			}
+			var index format.ColumnIndex
+			check(thrift.Unmarshal(new(thrift.CompactProtocol), bytes.Clone(stored), &index))
+			for i := range index.NullPages {
+				index.NullPages[i] = true
+			}
+			copy(stored, must(thrift.Marshal(new(thrift.CompactProtocol), &index)))
+		}
+	}
+	return content
+}
+
 func TestSparkFiltersEachColumnOfNewAndRepairedFiles(t *testing.T) {
 	run := spark(t)
 	const events = 45_000 // several pages in each row group
-	l, old := lake{T: t, ctx: t.Context()}.empty(), variedFile(events, true)
+	l, old := lake{T: t, ctx: t.Context()}.empty(), withNullPages(variedFile(events, true))
 	l.put("good/new.parquet", variedFile(events, false))
 	l.put("good/repaired.parquet", old)
 	must(l.repair())
@@ -75,7 +98,7 @@ func TestSparkFiltersEachColumnOfNewAndRepairedFiles(t *testing.T) {
 	}
 	// The old file shows that this Spark trusts a page index.
 	statements := fmt.Sprintf("create temporary view good using parquet options (path '%s/good'); "+
-		"select 'old', count(*) from parquet.`%[1]s/old` where data > '';", l.dir)
+		"select 'old', count(*) from parquet.`%[1]s/old` where subject > '';", l.dir)
 	want := map[string]string{"old\t0": "the old file"}
 	for c, field := range parquet.SchemaOf(columns{}).Fields() {
 		pivot := events / 2
