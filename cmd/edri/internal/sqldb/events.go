@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -205,7 +206,9 @@ func (r *eventRead) selectName(c condition) {
 	}
 	check := event.CheckStream[string]
 	if c.column == "type" {
-		check = event.CheckName[string]
+		check = func(what, name string) error {
+			return cmp.Or(event.CheckName(what, name), event.CheckSelectedType(name, c.operator == "glob"))
+		}
 	}
 	if !ok || check(c.column, name) != nil {
 		return

@@ -126,3 +126,12 @@ func TestRandomStatementsGiveTheRowsOfPlainTables(t *testing.T) {
 		}
 	}
 }
+
+func TestATypeThatLooksLikeAPatternIsComparedAsText(t *testing.T) {
+	slow.Test(t)
+	f := setup(t, Config{})
+	f.fill()
+	if err := f.run("select position from events where type = 'a*'"); err != nil || len(f.rows) != 1 {
+		t.Errorf("got the rows %v and the error %v, want one row", f.rows, err)
+	}
+}
