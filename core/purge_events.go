@@ -131,7 +131,7 @@ type Related struct {
 	Unanswered []event.Position
 	// Thorough also finds responses that lack their request's correlation id. That may take long.
 	Thorough bool
-	// Streams adds the events that a rule or a purge has deleted from these streams, and from the streams below these names.
+	// Streams are names of streams, and each name includes the streams below it. The dependents of their deleted events are sought too.
 	Streams []string
 }
 

@@ -121,8 +121,8 @@ func (v *View) WithPurged() *View {
 	return &View{snapshot: &all}
 }
 
-// StampOfDeleted returns the stamp of the record at p, if its event is deleted and belonged to a stream or to a stream below
-// that name. Otherwise it returns 0. It also works after an erasure, but not below First.
+// StampOfDeleted returns the stamp of the record at p if its event is deleted, and was in the given stream or in a stream
+// below it. Otherwise it returns 0. It also works after an erasure, but not below First.
 func (v *View) StampOfDeleted(p event.Position, stream string) (int64, error) {
 	if p < v.First() {
 		return 0, nil

@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-// orphans returns the events in shared streams that belong to events of the owner which a rule or a purge has deleted
-// earlier: dead-letter reports, and the requests and responses of runs.
+// orphans returns the owner's dead-letter reports, requests and responses that the other searches miss. They are in shared
+// streams, and a rule or a purge has deleted the owner's events that led to them.
 func (s *Scope) orphans(v *core.View) ([]event.Position, error) {
 	streams := []string{s.Owner, scheduleStreamPrefix + s.Owner, event.RunStreamPrefix + s.Owner, runoutput.StreamPrefix + s.Owner}
 	reports, err := v.DependentsOf(core.Related{Streams: streams})

@@ -30,7 +30,7 @@ func DeletedRunData(v *core.View, id string) ([]event.Position, error) {
 }
 
 // OrphanedRequests returns the requests and responses of the runs whose histories a rule or the purge of a stream has
-// deleted. It takes the run with an id, and the runs below that id. DeletedRunData needs the history to find these events.
+// deleted. It covers the runs with the given id or with an id below it. DeletedRunData misses these events, because it needs the history.
 func OrphanedRequests(v *core.View, id string) ([]event.Position, error) {
 	return retention.OrphanedRequests(v, id)
 }

@@ -63,7 +63,7 @@ func (s *answerSearch) addReports(failed event.Position) error {
 	return nil
 }
 
-// addReportsOfDeleted is addReports for the deleted events of a stream, and of the streams below that name.
+// addReportsOfDeleted puts the reports about deleted events on the list to purge. It covers a stream and the streams below it.
 func (s *answerSearch) addReportsOfDeleted(stream string) error {
 	journal := s.view.Journal()
 	last := journal.Deleted(log.Query{StreamPrefix: stream}, func(string) bool { return false })

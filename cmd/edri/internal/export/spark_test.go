@@ -64,7 +64,7 @@ func filtersOn(field parquet.Field, pivot parquet.Value) map[string]func(parquet
 	return filters
 }
 
-// withNullPages changes a file's page index to say that no page has a value. Old files said that of pages with values.
+// withNullPages changes a file's page index to say that no page has a value. A reader that trusts the index finds no rows.
 func withNullPages(content []byte) []byte {
 	file := must(parquet.OpenFile(bytes.NewReader(content), int64(len(content))))
 	for _, group := range file.Metadata().RowGroups {

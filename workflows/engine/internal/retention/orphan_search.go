@@ -11,7 +11,7 @@ import (
 )
 
 // OrphanedRequests returns the requests, with their responses, of the runs whose histories a rule or the purge of a stream has
-// deleted. It takes the run with an id, and the runs below that id. An event comes before the events by which it was found.
+// deleted. It covers the runs with the given id or with an id below it. Responses come before their requests.
 //
 // No index leads to these histories: a rule drops the rows of their streams, and an erasure drops their posting lists. But a
 // request directly follows the history event that records it, and even an erased record keeps its stream. So the search
@@ -40,7 +40,7 @@ func OrphanedRequests(v *core.View, id string) ([]event.Position, error) {
 	return slices.Concat(first, s.requests), err
 }
 
-// searchOrphanedRequests takes the requests that follow a deleted event of a history, or of a history below that name.
+// searchOrphanedRequests takes the requests that follow a deleted event of the given history stream, or of a stream below it.
 func (s *dataSearch) searchOrphanedRequests(q log.Query, history string) error {
 	r := s.journal.Read(q)
 	defer r.Close()
