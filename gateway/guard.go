@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// keepAnswer is how long an answer of the guard holds for the same credentials and URL.
+	// keepAnswer is how long an answer of the guard holds for reads with the same credentials and URL.
 	keepAnswer = time.Minute
 	// maxAnswers is how many answers are kept.
 	maxAnswers = 10_000
@@ -170,7 +170,9 @@ func (x *exchange) askGuard(t *eventdata.Type, user *User, isAllow bool) (_ *Use
 		return nil, false, problems.Refusal{Status: http.StatusForbidden, Detail: "access is denied"}
 	}
 	x.setGuardCookies(reply.cookies)
-	if len(reply.cookies) == 0 { // otherwise the next client with the same headers would be this user, without the cookies
+	// A cached answer to a write would let a client write after its logout. And with a cached answer that has set cookies,
+	// the next client with the same headers would be this user, without the cookies.
+	if headers.IsRead(x.r) && !headers.IsWebSocket(x.r) && len(reply.cookies) == 0 {
 		x.guards.put(key, known, time.Now())
 	}
 	return known, true, nil

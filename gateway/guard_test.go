@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 
 	"github.com/edri-io/edri/gateway"
@@ -44,5 +45,33 @@ routes:
 	g.do(t, "GET", "/guard?object", "").want(t, 200, "42 at 127.0.0.1", "for 127.0.0.1")
 	for path, status := range map[string]int{"/guard?null": 403, "/guard": 403, "/allow?null": 403, "/allow": 403, "/allow?object": 200} {
 		g.do(t, "GET", path, "").want(t, status)
+	}
+}
+
+func TestARepeatedWriteIsRefusedAfterALogout(t *testing.T) {
+	t.Parallel()
+	s := newTalk(t)
+	var loggedOut atomic.Bool
+	s.run(t, "guard", func(m *managers.Manager) {
+		managers.Handle(m, "session.check", func(context.Context, managers.Delivery) (e managers.Effects, _ error) {
+			if loggedOut.Load() {
+				e.Respond(json.RawMessage("null"))
+			} else {
+				e.Respond(map[string]string{"user": "ann"})
+			}
+			return e, nil
+		})
+	})
+	g := s.another(t, siteWith(t, `guard: session.check
+routes:
+  GET /read: {page: a.html}
+  POST /guard: {notify: posted, stream: posts}
+  POST /allow: {notify: posted, stream: posts, open: true, allow: session.check}`, "{{.User}}"), gateway.Options{})
+	for _, status := range []int{202, 403} {
+		for _, path := range []string{"/guard", "/allow"} {
+			g.do(t, "POST", path, `{"public":true}`, "Content-Type", "application/json").want(t, status)
+		}
+		g.do(t, "GET", "/read", "").want(t, 200, "ann") // the second time from the cache
+		loggedOut.Store(true)
 	}
 }
