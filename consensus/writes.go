@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edri-io/edri/consensus/internal/pacing"
 	"github.com/edri-io/edri/consensus/internal/peercall"
 	"github.com/edri-io/edri/consensus/internal/proposer"
 	"github.com/edri-io/edri/consensus/internal/shared"
@@ -27,7 +28,7 @@ type writes struct {
 	// whenApplied calls its argument once this node has applied all entries committed so far; see Node.WhenApplied.
 	whenApplied func(do func())
 	levels      levels
-	bulk        chan struct{} // holds a token for each ProposeBulk that works
+	bulk        *pacing.Pacer
 
 	noSpace   atomic.Pointer[event.Error] // if not nil, commits that store data are refused with this error
 	lastStamp atomic.Int64
@@ -42,7 +43,7 @@ type levels interface {
 func newWrites(s shared.Env, cfg Config, peers peercall.Requester) *writes {
 	w := &writes{env: s, peers: peers, machines: cfg.Machines, limits: cfg.Limits, level: cfg.FeatureLevel}
 	w.waiters = newWaiters()
-	w.bulk = make(chan struct{}, bulkInFlight)
+	w.bulk = pacing.New(func() int64 { return s.Core.Load().SmallCommits() })
 	w.waiters.sendAgain = w.sendAgain
 	return w
 }

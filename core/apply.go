@@ -114,6 +114,9 @@ func decodeSome(dst []codec.Commit, e *codec.Entry) error {
 // applyCommit executes a commit if its epoch and its client session are valid. It also refuses a commit that was
 // checked against outdated permissions or event types.
 func (c *applier) applyCommit(m *codec.Commit) (Outcome, error) {
+	if len(m.Ops) != 1 || !putsBlob(m.Ops[0]) {
+		c.smallCommits++
+	}
 	if err := c.checkEpoch(m); err != nil {
 		return c.refuse(m, err), nil
 	}

@@ -14,6 +14,11 @@ const (
 	BlobChunkType = "edri.blob.chunk"
 )
 
+// BlobRecordBytes is the most that one record holds of a blob: a fifth of a chunk. Each flush writes the last three or four
+// rows of the journal again, because they share bbolt's last leaf. With whole chunks, that would add a third to a blob's
+// writes. Two such records nearly fill the 26 pages of their leaf.
+const BlobRecordBytes = 256<<10/5 + 1
+
 // IsBlobChunk reports whether the record holds a part of a blob.
 func (r *Record) IsBlobChunk() bool {
 	return r.Stream == BlobStream && string(event.ScanNames(r.Event).Type) == BlobChunkType

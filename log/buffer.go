@@ -1,7 +1,7 @@
 package log
 
 const (
-	// A block holds four chunks of a blob. The system gives a block its memory only as it is used.
+	// A block holds twenty records of a blob. The system gives a block its memory only as it is used.
 	blockBytes = 1<<20 + 16<<10
 	// maxBlocks bounds the memory that a buffer keeps between transactions, to about 8 MiB.
 	maxBlocks = 8

@@ -180,7 +180,7 @@ func TestEveryRangeOfABlobIsRead(t *testing.T) {
 	id := n.put("doc", data, blob.Options{})
 	n.Reopen()
 	n.wantBlob(id, data)
-	for _, offset := range []int{0, 1, blob.ChunkBytes - 1, blob.ChunkBytes, len(data) - 1, len(data), len(data) + 1} {
+	for _, offset := range []int{0, 1, log.BlobRecordBytes - 1, log.BlobRecordBytes, blob.ChunkBytes - 1, blob.ChunkBytes, len(data) - 1, len(data), len(data) + 1} {
 		for _, length := range []int{0, 1, 2, blob.ChunkBytes, blob.MaxReadBytes} {
 			_, got, err := n.store.Read(t.Context(), id, int64(offset), length)
 			if want := data[min(offset, len(data)):min(offset+length, len(data))]; err != nil || !bytes.Equal(got, want) {

@@ -44,10 +44,12 @@ func (m *Machine) delete(tx *core.Tx, e *entry) error {
 		tx.Delete(e.claimKey(c.Origin))
 	}
 	tx.Delete([]byte(e.key))
-	positions := make([]event.Position, len(chunks))
-	for i, c := range chunks {
+	var positions []event.Position
+	for _, c := range chunks {
 		tx.Delete(chunkKey(e.number, c.index))
-		positions[i] = c.position
+		for p := range c.records() {
+			positions = append(positions, p)
+		}
 	}
 	tx.PurgeEvents(positions...)
 	return nil

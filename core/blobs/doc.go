@@ -1,9 +1,9 @@
 // Package blobs is the state machine of blobs: immutable bytes that are too large for an event.
 //
-// The bytes lie in the journal, in chunks of 256 KiB. So replication, backups, the archive and erasures need no code of
-// their own. Package log hides chunks from every reader, and spares them from retention rules and purges of streams. Only
-// a purge by position deletes them. The machine pins the position before its oldest chunk, which stops the limits of the
-// whole journal.
+// The bytes travel in chunks of 256 KiB, and lie in the journal. So replication, backups, the archive and erasures need no
+// code of their own. Package log hides chunks from every reader, and spares them from retention rules and purges of streams.
+// Only a purge by position deletes them. The machine pins the position before its oldest chunk, which stops the limits of
+// the whole journal.
 //
 // A put is an upload that collects chunks, and an operation that turns the upload's row into a blob's row. So a blob is
 // whole or absent after any crash. Every operation may be repeated.
@@ -17,7 +17,7 @@
 //
 //	b | id                       a blob, see entry
 //	u | name | / | key           an upload, see entry
-//	c | BE8 number | BE4 index   a chunk of the entry with that number: uvarint position, uvarint size
+//	c | BE8 number | BE4 index   a chunk of the entry with that number: uvarint position of its first record, uvarint size
 //	o | BE8 floor | BE8 number   the entries by age: the name
 //	r | run id | 0 | id          the blobs that live as long as a run
 //	h | BE8 number | run id      the same, by blob
@@ -34,7 +34,6 @@
 // that no client needs to know the rule. Its claim records that name too, so that the erasure of an owner finds the blob.
 //
 // Apply does not hash, because chunks arrive in any order. The writer computes the digest and each reader checks it, so
-// a writer that lies can spoil only blobs that it may also delete. Each node has at most two chunks under way, because
-// small commits wait behind all earlier bytes in the Raft log. So a put moves at most 512 KiB in each round trip
-// between the nodes.
+// a writer that lies can spoil only blobs that it may also delete. Each node has few chunks under way, because small
+// commits wait behind all earlier bytes in the Raft log; see consensus/internal/pacing.
 package blobs

@@ -3,12 +3,14 @@ package blobs
 import (
 	"bytes"
 	"encoding/binary"
+	"iter"
 	"time"
 
 	"github.com/edri-io/edri/core/timers"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/blob"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )
 
@@ -127,6 +129,17 @@ type chunk struct {
 	index    int
 	position event.Position
 	size     int64
+}
+
+// records yields the position of each record of the chunk, with the record's offset in the blob.
+func (c chunk) records() iter.Seq2[event.Position, int64] {
+	return func(yield func(event.Position, int64) bool) {
+		for p, at := c.position, int64(0); at < c.size; p, at = p+1, at+log.BlobRecordBytes {
+			if !yield(p, int64(c.index)*blob.ChunkBytes+at) {
+				return
+			}
+		}
+	}
 }
 
 // readChunks returns the chunks of an entry whose indexes lie in [from, to).

@@ -37,12 +37,14 @@ func Read(v *core.View, id string, offset int64, length int) (blob.Info, []byte,
 	}
 	data := make([]byte, 0, end-offset)
 	for _, c := range chunks {
-		whole, err := v.Journal().BlobChunk(c.position)
-		if err != nil {
-			return blob.Info{}, nil, fmt.Errorf("read chunk %d of blob %s: %w", c.index, id, err)
+		for p, at := range c.records() {
+			whole, err := v.Journal().BlobChunk(p)
+			if err != nil {
+				return blob.Info{}, nil, fmt.Errorf("read chunk %d of blob %s: %w", c.index, id, err)
+			}
+			within := func(offset int64) int64 { return min(max(offset-at, 0), int64(len(whole))) }
+			data = append(data, whole[within(offset):within(end)]...)
 		}
-		at := int64(c.index) * blob.ChunkBytes
-		data = append(data, whole[max(offset-at, 0):min(end-at, int64(len(whole)))]...)
 	}
 	return e.info(), data, nil
 }

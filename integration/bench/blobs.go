@@ -6,6 +6,9 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
+	"os/exec"
+	"sync/atomic"
 	"time"
 
 	measured "github.com/edri-io/edri/bench"
@@ -33,8 +36,8 @@ func (b *bench) blobs(ctx context.Context) error {
 	}
 	content := make([]byte, blobMebibytes<<20)
 	rand.Read(content)
-	put := func(ctx context.Context) error {
-		_, err := api.PutBlob(ctx, "bench/"+rand.Text(), bytes.NewReader(content), client.BlobOptions{})
+	put := func(ctx context.Context, sent io.Writer) error {
+		_, err := api.PutBlob(ctx, "bench/"+rand.Text(), io.TeeReader(bytes.NewReader(content), sent), client.BlobOptions{Size: int64(len(content))})
 		return err
 	}
 	if err := b.blobRates(ctx, put); err != nil {
@@ -43,7 +46,7 @@ func (b *bench) blobs(ctx context.Context) error {
 	return b.appendsBesideBlobs(ctx, api, put)
 }
 
-func (b *bench) blobRates(ctx context.Context, put func(context.Context) error) error {
+func (b *bench) blobRates(ctx context.Context, put putFunc) error {
 	nats, err := b.startNATSAs("objects")
 	if err != nil {
 		return err
@@ -53,18 +56,29 @@ func (b *bench) blobRates(ctx context.Context, put func(context.Context) error) 
 	edri := func(ctx context.Context, _ int) (measured.Figure, error) {
 		began, puts := time.Now(), 0
 		for ; puts == 0 || time.Since(began) < b.duration; puts++ {
-			if err := put(ctx); err != nil {
+			if err := put(ctx, io.Discard); err != nil {
 				return measured.Figure{}, err
 			}
 		}
 		return measured.Figure{PerSecond: float64(puts*blobMebibytes) / time.Since(began).Seconds()}, nil
 	}
 	systems := []system{{name: "edri", append: edri}, {name: "NATS", append: b.load(nats, "objects")}}
-	return b.inTurn(ctx, "MiB in puts of 64 MiB", systems, []int{1}, func(s system) measurement { return s.append })
+	return b.inTurn(ctx, "MiB in puts of 64 MiB", systems, []int{1}, func(s system) measurement { return afterSync(s.append) })
+}
+
+// afterSync begins a measurement on an idle disk. NATS leaves up to 100 MiB in the page cache, which would otherwise be written
+// during edri's turn. That time counts for neither system.
+func afterSync(measure measurement) measurement {
+	return func(ctx context.Context, clients int) (measured.Figure, error) {
+		if err := exec.CommandContext(ctx, "sync").Run(); err != nil {
+			return measured.Figure{}, fmt.Errorf("sync the disks: %w", err)
+		}
+		return measure(ctx, clients)
+	}
 }
 
 // appendsBesideBlobs prints the p99 of one producer's appends, alone and while one blob after another is put.
-func (b *bench) appendsBesideBlobs(ctx context.Context, api *client.Client, put func(context.Context) error) error {
+func (b *bench) appendsBesideBlobs(ctx context.Context, api *client.Client, put putFunc) error {
 	p99 := func() (float64, error) {
 		figure, err := measured.Loop(ctx, 1, 200*time.Millisecond, b.duration, func(ctx context.Context, _, _ int) error {
 			_, err := api.Append(ctx, "beside-blobs", event.ExpectAny, event.Event{ID: rand.Text(), Source: "/bench", Type: "order.placed", Data: sample.Order(256)})
@@ -72,7 +86,7 @@ func (b *bench) appendsBesideBlobs(ctx context.Context, api *client.Client, put 
 		})
 		return figure.P99.Seconds() * 1000, err
 	}
-	var alone, beside []float64
+	var alone, beside, rates []float64
 	for range b.rounds {
 		quiet, err := p99()
 		if err != nil {
@@ -80,22 +94,24 @@ func (b *bench) appendsBesideBlobs(ctx context.Context, api *client.Client, put 
 		}
 		stop := keepPutting(ctx, put)
 		busy, err := p99()
-		if err := errors.Join(err, stop()); err != nil {
+		rate, putErr := stop()
+		if err := errors.Join(err, putErr); err != nil {
 			return err
 		}
-		alone, beside = append(alone, quiet), append(beside, busy)
+		alone, beside, rates = append(alone, quiet), append(beside, busy), append(rates, rate)
 	}
-	fmt.Printf("p99 of small appends: alone %.1f ms, beside puts %.1f ms (%.1f times); medians of %d rounds\n",
-		middle(alone), middle(beside), middle(beside)/middle(alone), b.rounds)
+	fmt.Printf("p99 of small appends: alone %.1f ms, beside puts %.1f ms (%.1f times); the puts reach %.0f MiB/s; medians of %d rounds\n",
+		middle(alone), middle(beside), middle(beside)/middle(alone), middle(rates), b.rounds)
 	return nil
 }
 
-// keepPutting puts blobs until stop is called, which waits for the last put.
-func keepPutting(ctx context.Context, put func(context.Context) error) (stop func() error) {
-	stopping, ended := make(chan struct{}), make(chan error, 1)
+// keepPutting puts blobs until stop is called, which waits for the last put. It returns the MiB/s that were sent before the call.
+func keepPutting(ctx context.Context, put putFunc) (stop func() (float64, error)) {
+	var sent counter
+	began, stopping, ended := time.Now(), make(chan struct{}), make(chan error, 1)
 	go func() {
 		for {
-			if err := put(ctx); err != nil {
+			if err := put(ctx, &sent); err != nil {
 				ended <- err
 				return
 			}
@@ -107,8 +123,20 @@ func keepPutting(ctx context.Context, put func(context.Context) error) (stop fun
 			}
 		}
 	}()
-	return func() error {
+	return func() (float64, error) {
+		rate := float64(sent.bytes.Load()) / (1 << 20) / time.Since(began).Seconds()
 		close(stopping)
-		return <-ended
+		return rate, <-ended
 	}
+}
+
+// putFunc puts one blob, and writes its bytes to sent as it sends them.
+type putFunc func(ctx context.Context, sent io.Writer) error
+
+// counter counts the bytes that are written to it.
+type counter struct{ bytes atomic.Int64 }
+
+func (c *counter) Write(p []byte) (int, error) {
+	c.bytes.Add(int64(len(p)))
+	return len(p), nil
 }

@@ -18,7 +18,7 @@ import (
 const (
 	// chunksAhead is how many chunks a put has in flight. That is more than a node proposes at a time, so that it has the
 	// next chunk when it has stored one.
-	chunksAhead = 4
+	chunksAhead = 12
 	// abortTimeout limits the cleanup of a failed put. The cluster deletes an upload that is left behind after an hour.
 	abortTimeout = 3 * time.Second
 )
