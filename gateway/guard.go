@@ -170,9 +170,9 @@ func (x *exchange) askGuard(t *eventdata.Type, user *User, isAllow bool) (_ *Use
 		return nil, false, problems.Refusal{Status: http.StatusForbidden, Detail: "access is denied"}
 	}
 	x.setGuardCookies(reply.cookies)
-	// A cached answer to a write would let a client write after its logout. And with a cached answer that has set cookies,
-	// the next client with the same headers would be this user, without the cookies.
-	if headers.IsRead(x.r) && !headers.IsWebSocket(x.r) && len(reply.cookies) == 0 {
+	// A cached answer would let a client write, or open a socket or a tunnel, after its logout. And with a cached answer
+	// that has set cookies, the next client with the same headers would be this user, without the cookies.
+	if headers.IsRead(x.r) && !x.routeOf(x.r).TakesWebSocket() && len(reply.cookies) == 0 {
 		x.guards.put(key, known, time.Now())
 	}
 	return known, true, nil

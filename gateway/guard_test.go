@@ -20,6 +20,7 @@ func siteWith(t *testing.T, site, page string) string {
 	write(t, filepath.Join(dir, "types.yaml"), `set: s
 types:
   session.check: {kind: request, recorded: false}
+  notes: {kind: tunnel, kept: true}
   posted: {data: {required: [public], properties: {public: {type: boolean}}}}`)
 	return dir
 }
@@ -65,12 +66,14 @@ func TestARepeatedWriteIsRefusedAfterALogout(t *testing.T) {
 	g := s.another(t, siteWith(t, `guard: session.check
 routes:
   GET /read: {page: a.html}
+  GET /notes: {tunnel: notes}
   POST /guard: {notify: posted, stream: posts}
   POST /allow: {notify: posted, stream: posts, open: true, allow: session.check}`, "{{.User}}"), gateway.Options{})
-	for _, status := range []int{202, 403} {
+	for _, status := range []struct{ post, tunnel int }{{202, 200}, {403, 403}} {
 		for _, path := range []string{"/guard", "/allow"} {
-			g.do(t, "POST", path, `{"public":true}`, "Content-Type", "application/json").want(t, status)
+			g.do(t, "POST", path, `{"public":true}`, "Content-Type", "application/json").want(t, status.post)
 		}
+		g.do(t, "HEAD", "/notes", "", "Idempotency-Key", "k").want(t, status.tunnel)
 		g.do(t, "GET", "/read", "").want(t, 200, "ann") // the second time from the cache
 		loggedOut.Store(true)
 	}
