@@ -142,8 +142,7 @@ func (t *table[R]) register(db *DB) error {
 	if t.primaryKey != "" {
 		end = ", primary key (" + t.primaryKey + ")) without rowid"
 	}
-	//lint:ignore SA1019 The method that replaces this function needs Go 1.27.
-	return sqlite3.CreateModule(db.conn, t.name, nil, func(conn *sqlite3.Conn, _, _, _ string, _ ...string) (*table[R], error) {
+	return db.conn.CreateModule(t.name, nil, func(conn *sqlite3.Conn, _, _, _ string, _ ...string) (*table[R], error) {
 		if err := conn.DeclareVTab("create table x(" + strings.Join(parts, ", ") + end); err != nil {
 			return nil, err
 		}
