@@ -43,7 +43,7 @@ type levels interface {
 func newWrites(s shared.Env, cfg Config, peers peercall.Requester) *writes {
 	w := &writes{env: s, peers: peers, machines: cfg.Machines, limits: cfg.Limits, level: cfg.FeatureLevel}
 	w.waiters = newWaiters()
-	w.bulk = pacing.New(func() int64 { return s.Core.Load().SmallCommits() })
+	w.bulk = pacing.New(w.stamps)
 	w.waiters.sendAgain = w.sendAgain
 	return w
 }

@@ -29,3 +29,9 @@ func (w *writes) ProposeBulk(ctx context.Context, op uint32, body []byte) error 
 	}
 	return w.executeAs(ctx, false, func(waiter uint64) []byte { return core.InternalCommit(op, body, waiter) })
 }
+
+// stamps implements pacing.Stamps.
+func (w *writes) stamps() (latest, small int64) {
+	state := w.env.Core.Load()
+	return state.Meta().Stamp, state.SmallCommitStamp()
+}

@@ -46,7 +46,7 @@ type applier struct {
 	notes            []note       // change notifications (Tx.Note) that are not delivered yet
 	refusalNotes     []note       // the notes of the current commit that no rollback drops
 	observed         []any        // buffer that notify reuses
-	smallCommits     int64        // see State.SmallCommits
+	smallStamp       int64        // see State.SmallCommitStamp
 
 	// These fields describe the Raft entry that is being applied.
 	now        int64

@@ -115,7 +115,7 @@ func decodeSome(dst []codec.Commit, e *codec.Entry) error {
 // checked against outdated permissions or event types.
 func (c *applier) applyCommit(m *codec.Commit) (Outcome, error) {
 	if len(m.Ops) != 1 || !putsBlob(m.Ops[0]) {
-		c.smallCommits++
+		c.smallStamp = c.meta.Stamp
 	}
 	if err := c.checkEpoch(m); err != nil {
 		return c.refuse(m, err), nil

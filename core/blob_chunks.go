@@ -31,8 +31,8 @@ func (t *Tx) appendBlobRecord(data []byte) error {
 	return err
 }
 
-// SmallCommits returns how many commits were published since Open, apart from the puts of blobs.
-func (c *State) SmallCommits() int64 { return c.smallCommits.Load() }
+// SmallCommitStamp returns the stamp of the last published commit that is no part of a blob's put. It is 0 after Open.
+func (c *State) SmallCommitStamp() int64 { return c.smallStamp.Load() }
 
 func putsBlob(op codec.Op) bool {
 	return op.Number == ops.BeginBlob || op.Number == ops.WriteBlob || op.Number == ops.FinishBlob

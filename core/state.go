@@ -70,8 +70,8 @@ type State struct {
 	// Earlier events will never be read again, even after a crash.
 	durable atomic.Pointer[Meta]
 
-	erased       atomic.Uint64 // position of the last erasure that this node has finished
-	smallCommits atomic.Int64
+	erased     atomic.Uint64 // position of the last erasure that this node has finished
+	smallStamp atomic.Int64
 }
 
 // Open is Prepare and then Recover.
@@ -178,7 +178,7 @@ func (c *State) Publish() {
 	}
 	c.published.Store(&meta)
 	c.publishing.Unlock()
-	c.smallCommits.Store(a.smallCommits)
+	c.smallStamp.Store(a.smallStamp)
 	a.beginBatch()
 }
 

@@ -428,19 +428,20 @@ func TestNoRetentionDeletesALivingBlob(t *testing.T) {
 	old, data := n.put("old", content(1), blob.Options{}), content(2*blob.ChunkBytes)
 	id := n.put("doc", data, blob.Options{})
 	n.want(n.store.Delete(t.Context(), old), "")
+	last := n.Core.Meta().Mark.Last
 	for _, rule := range []core.Rule{{StreamPrefix: log.BlobStream, Age: time.Second}, {TypePrefix: "edri.blob", Age: time.Second}} {
 		n.want(n.commit(core.SetRuleCommit(rule, 0)), "")
-		rule.Through = 3
+		rule.Through = last
 		n.want(n.commit(core.PassRulesCommit([]core.Rule{rule}, 0)), "")
 	}
-	n.want(n.commit(core.PurgeCommit(log.BlobStream, 4, 3, 0)), "")
-	n.want(n.commit(core.RetainCommit(4, 0)), "")
+	n.want(n.commit(core.PurgeCommit(log.BlobStream, event.Revision(last+1), last, 0)), "")
+	n.want(n.commit(core.RetainCommit(last+1, 0)), "")
 	n.Reopen()
 	n.wantBlob(id, data)
 	v := n.View()
 	defer v.Close()
-	if first, ruled := v.Journal().First(), v.Journal().Ruled(); first != 2 || ruled != 3 {
-		t.Errorf("the journal begins at %d and rules have reached %d, want 2 and 3", first, ruled)
+	if first, ruled := v.Journal().First(), v.Journal().Ruled(); first != 2 || ruled != last {
+		t.Errorf("the journal begins at %d and rules have reached %d, want 2 and %d", first, ruled, last)
 	}
 }
 

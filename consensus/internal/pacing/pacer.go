@@ -2,7 +2,6 @@ package pacing
 
 import (
 	"context"
-	"sync"
 	"time"
 )
 
@@ -15,19 +14,19 @@ const (
 	largeBytes = 64 << 10
 )
 
+// Stamps returns the stamps of the last applied entry and of the last small commit, in nanoseconds. Both come from the
+// leader's clock.
+type Stamps func() (latest, small int64)
+
 // Pacer decides when a node's bulk writes begin. It is safe for concurrent use.
 type Pacer struct {
-	smallCommits func() int64
-	all, beside  chan struct{} // each holds a token for each write that it limits
-
-	mu     sync.Mutex
-	seen   int64     // the last result of smallCommits
-	seenAt time.Time // when that result has last changed
+	stamps      Stamps
+	all, beside chan struct{} // each holds a token for each write that it limits
 }
 
-// New returns a Pacer. The result of smallCommits must change with each small commit.
-func New(smallCommits func() int64) *Pacer {
-	return &Pacer{smallCommits: smallCommits, all: make(chan struct{}, writesAlone), beside: make(chan struct{}, writesBeside)}
+// New returns a Pacer.
+func New(stamps Stamps) *Pacer {
+	return &Pacer{stamps: stamps, all: make(chan struct{}, writesAlone), beside: make(chan struct{}, writesBeside)}
 }
 
 // Begin waits for the turn of a write with the given size. Call done when the write has ended. The error is the context's.
@@ -35,31 +34,23 @@ func (p *Pacer) Begin(ctx context.Context, bytes int) (done func(), _ error) {
 	if err := take(ctx, p.all); err != nil {
 		return nil, err
 	}
-	if p.isQuiet() {
+	if latest, small := p.stamps(); time.Duration(latest-small) >= quietAfter {
 		return func() { <-p.all }, nil
 	}
 	if err := take(ctx, p.beside); err != nil {
 		<-p.all
 		return nil, err
 	}
-	began, before := time.Now(), p.smallCommits()
+	began := time.Now()
+	_, before := p.stamps()
 	return func() {
 		<-p.all
-		if bytes < largeBytes || p.smallCommits() == before {
+		if _, after := p.stamps(); after == before || bytes < largeBytes {
 			<-p.beside
 			return
 		}
 		time.AfterFunc(min(time.Since(began), quietAfter), func() { <-p.beside })
 	}, nil
-}
-
-func (p *Pacer) isQuiet() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if n := p.smallCommits(); n != p.seen {
-		p.seen, p.seenAt = n, time.Now()
-	}
-	return time.Since(p.seenAt) >= quietAfter
 }
 
 func take(ctx context.Context, tokens chan<- struct{}) error {

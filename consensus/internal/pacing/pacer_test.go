@@ -39,8 +39,9 @@ func writesIn(d time.Duration, p *Pacer, bytes int, during func()) int64 {
 
 func TestBulkWritesGiveWayOnlyWhileThereAreSmallCommits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var commits atomic.Int64
-		p, commit := New(commits.Load), func() { commits.Add(1) }
+		var small atomic.Int64
+		p := New(func() (int64, int64) { return time.Now().UnixNano(), small.Load() })
+		commit := func() { small.Store(time.Now().UnixNano()) }
 		want := func(name string, want int64, bytes int, during func()) {
 			t.Helper()
 			if got := writesIn(20*writeTime, p, bytes, during); got != want {
@@ -53,7 +54,7 @@ func TestBulkWritesGiveWayOnlyWhileThereAreSmallCommits(t *testing.T) {
 		want("shortly after a commit", 40, chunk, func() {})
 		want("beside commits", 20, chunk, commit)
 		want("small writes beside commits", 40, 100, commit)
-		writesIn(quietAfter, p, chunk, func() {})
+		time.Sleep(quietAfter)
 		want("alone again, after writers that gave up", 160, chunk, func() {})
 	})
 }

@@ -170,9 +170,9 @@ func TestDeletingABlobFreesItsSpaceAndSparesTheOthers(t *testing.T) {
 	harness.Must(t, err)
 	harness.WaitUntil(t, ctx, func() bool {
 		rules, err := api.RetentionRules(ctx, client.Linearizable)
-		return err == nil && rules[0].Through >= 68
+		return err == nil && rules[0].Through >= 340
 	})
-	harness.Must(t, api.PurgeStream(ctx, "edri/blobs", 69))
+	harness.Must(t, api.PurgeStream(ctx, "edri/blobs", 341))
 	position, err := api.Erase(ctx)
 	harness.Must(t, err)
 	harness.Must(t, api.WaitErased(ctx, position, func([]string) {}))

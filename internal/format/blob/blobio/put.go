@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -16,12 +17,15 @@ import (
 )
 
 const (
-	// chunksAhead is how many chunks a put has in flight. That is more than a node proposes at a time, so that it has the
-	// next chunk when it has stored one.
-	chunksAhead = 12
+	// chunksAhead is how many chunks a put has in flight. That is more than a busy node proposes at a time, so that it has
+	// the next chunk when it has stored one. A put needs chunksAheadAlone to do the same for an idle node.
+	chunksAhead, chunksAheadAlone = 4, 12
 	// abortTimeout limits the cleanup of a failed put. The cluster deletes an upload that is left behind after an hour.
 	abortTimeout = 3 * time.Second
 )
+
+// puts counts this process's puts that are writing chunks. Only the first has chunksAheadAlone, which bounds their memory.
+var puts atomic.Int64
 
 // Put stores the content as a blob. If it fails, it deletes the upload.
 func Put(ctx context.Context, s Store, name string, content io.Reader, o blob.Options) (blob.Blob, error) {
@@ -95,8 +99,13 @@ type written struct {
 }
 
 func writeChunks(ctx context.Context, s Store, u blob.Upload, content io.Reader) (size int64, err error) {
-	free := make(chan written, chunksAhead)
-	for range chunksAhead {
+	ahead := chunksAhead
+	if puts.Add(1) == 1 {
+		ahead = chunksAheadAlone
+	}
+	defer puts.Add(-1)
+	free := make(chan written, ahead)
+	for range ahead {
 		free <- written{}
 	}
 	var writes sync.WaitGroup
