@@ -61,7 +61,7 @@ func agreesWithTheList(t *testing.T, r *Recipe) {
 	do("pause", "reused", "terminated paused")
 	do(reset("reused"), "reused", "terminated terminated running")
 	do("cancel", "reused", "terminated terminated canceled")
-	do(reset("reused"), "reused", "terminated terminated canceled running")
+	do(reset("reused")+" --accept decided", "reused", "terminated terminated canceled running")
 	do("pause", "reused", "terminated terminated canceled paused")
 	do("terminate", "reused", "terminated terminated canceled terminated")
 
@@ -132,7 +132,7 @@ func allSDKsReadTheSame(t *testing.T, l *lives) {
 		})
 		kinds = append(kinds, e.Type)
 		lines[strings.Join(strings.Fields(fmt.Sprintf("%s %s blocked=%t previous=%t %s %s %s %s %s %s", change.Run.ID, change.Kind, change.Blocked,
-			change.Previous != 0, change.Reason, change.Input, change.Result, failure.Type, failure.Message, failure.Details)), " ")] = true
+			change.Previous != 0, change.Reason, string(change.Input), string(change.Result), failure.Type, failure.Message, string(failure.Details))), " ")] = true
 	}
 	slices.Sort(kinds)
 	equal(t, "kinds", slices.Compact(kinds), workflows.RunEventTypes())
