@@ -48,4 +48,32 @@ var exceptions = []exception{
 		changelog: "Nodes and hosts refuse a workflow worker that would begin runs with older rules.",
 		steps:     []edit{{"docs/guides/protocols/http-streaming.md", `{"worker":"curl","workflows"`, `{"worker":"curl","rules":7,"firstRules":7,"workflows"`}},
 	},
+	{
+		page:      "operate/subscriptions/rewind.md",
+		typist:    "operations",
+		failure:   "--from is required",
+		changelog: "`edri subscriptions create` needs `--from` if matching events are stored.",
+		steps:     []edit{{"docs/operate/subscriptions/rewind.md", "subscriptions create orders", "subscriptions create orders --from now"}},
+	},
+	{
+		page:      "operate/subscriptions/node-workers.md",
+		typist:    "operations",
+		failure:   "stored events may match the new subscription billing",
+		changelog: "A node's new worker needs `from` if matching events are stored.",
+		steps:     []edit{{"docs/operate/subscriptions/node-workers.md", "    version: 1\n", "    version: 1\n    from: now\n"}},
+	},
+	{
+		page:      "operate/security/roles.md",
+		typist:    "security",
+		failure:   "--from is required",
+		changelog: "`edri subscriptions create` needs `--from` if matching events are stored.",
+		steps:     []edit{{"docs/operate/security/roles.md", "create billing --stream-prefix order/", "create billing --from now --stream-prefix order/"}},
+	},
+	{
+		page:      "operate/security/teams.md",
+		typist:    "teams",
+		failure:   "--from is required",
+		changelog: "`edri subscriptions create` needs `--from` if matching events are stored.",
+		steps:     []edit{{"integration/testdata/teams.sh", `create "$1.mail"`, `create "$1.mail" --from now`}},
+	},
 }

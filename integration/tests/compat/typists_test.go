@@ -1,6 +1,7 @@
 package compat_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"path"
@@ -31,6 +32,14 @@ var typistEdits = []edit{
 	{"integration/harness/traces.go", "ExpectLevel(t, ctx, c.Nodes(), feature.Newest)", "_ = feature.Newest"},
 	{"integration/tests/manual/install_test.go", `filepath.Abs("..")`, `filepath.Abs(os.Getenv("STAGE_CHECKOUT"))`},
 	{"integration/tests/sdk/new_project_test.go", "harness.InCheckout(t))", `os.Getenv("STAGE_CHECKOUT"))`},
+
+	// These tests have a worker or a command of their own, so they take the changelog's steps.
+	{"integration/tests/workflows/page_test.go", "workflows.Config{}", `workflows.Config{Defaults: "0.7"}`},
+	{"integration/recipes/run_recipes_test.go", `, "reused", "terminated terminated canceled running")`,
+		`+" --accept decided", "reused", "terminated terminated canceled running")`},
+	// Since Go 1.27, an empty json.RawMessage prints as null.
+	{"integration/recipes/run_recipes_test.go", "!= 0, change.Reason, change.Input, change.Result, failure.Type, failure.Message, failure.Details)",
+		"!= 0, change.Reason, string(change.Input), string(change.Result), failure.Type, failure.Message, string(failure.Details))"},
 }
 
 // isCompiledOnStage reports whether the typist's package holds Go code of the pages, and not a test that types them.
@@ -42,7 +51,7 @@ func compileTypists(t *testing.T, typists []typist) (binaries string) {
 	tree, dir := harness.ReleasedTree(t, lastRelease.commit), t.TempDir()
 	files := harness.ReadMatching(t, testdata(t, "typists"), "integration/tests/*/*.go")
 	for _, e := range typistEdits {
-		text, err := e.apply(harness.ReadMatching(t, tree, e.file)[e.file])
+		text, err := e.apply(cmp.Or(files[e.file], harness.ReadMatching(t, tree, e.file)[e.file]))
 		harness.Must(t, err)
 		files[e.file] = text
 	}
