@@ -34,6 +34,8 @@ type Driver struct {
 
 	batch []pending // the inputs of the commit in progress
 	sure  int       // number of step results before which no signal can be missing; see Confirm
+	// withheld is true if entries were already queued when the commit in progress was made, and the code has not got them.
+	withheld bool
 
 	insist      bool // the cluster has once refused to end the run, because unread inputs were waiting
 	ahead       int  // number of signals already sent to the next run; see sendAhead

@@ -20,6 +20,7 @@ import (
 func (d *Driver) Advance(history func() iter.Seq2[event.Recorded, error]) (_ *run.Advance, redo bool) {
 	m := d.m
 	a := d.newAdvance()
+	d.withheld = false
 	m.checkStrayGoroutine()
 	switch {
 	case len(m.recorder.out) > 0: // first commit the records that earlier inputs have caused
@@ -31,6 +32,7 @@ func (d *Driver) Advance(history func() iter.Seq2[event.Recorded, error]) (_ *ru
 	if d.NoteWrongEarlyTurn() || d.callsAgain() {
 		return nil, true
 	}
+	d.withheld = len(d.entries) > 0
 	if slices.ContainsFunc(m.recorder.out, IsStart) && !d.attempts.Pin() {
 		d.Drain()
 	}

@@ -39,6 +39,9 @@ func (d *Driver) redo(front []pending, results []*Result) {
 
 // RedoEntriesFirst discards the run's uncommitted progress. After a replay, the workflow's code gets the same inputs
 // again, with new entries before the step results.
+//
+// Entries that the driver has withheld join these inputs. Otherwise it would withhold them again, and the cluster would
+// refuse the same commit forever.
 func (d *Driver) RedoEntriesFirst() {
 	var entries []pending
 	var results []*Result
@@ -48,6 +51,12 @@ func (d *Driver) RedoEntriesFirst() {
 		} else {
 			results = append(results, p.result)
 		}
+	}
+	if d.withheld {
+		for i := range d.entries {
+			entries = append(entries, pending{entry: &d.entries[i]})
+		}
+		d.entries = nil
 	}
 	d.redo(entries, results)
 	d.sure = 0

@@ -44,6 +44,15 @@ func (w *world) resetLater(flow kind, eventKind string) {
 	w.log("reset %v: %v", r, w.resetTo(r, events[len(events)-1], 0))
 }
 
+// The replay leaves the update to the next call of the code, in which the run fails. The signal must join that call.
+func TestAResetRunEndsAlthoughASignalWaitsBehindAReplayedUpdate(t *testing.T) {
+	t.Parallel()
+	s := drawMixed(40304)
+	if r := playMixed(t, s); len(r.breaches) > 0 {
+		t.Error(describe(s, r))
+	}
+}
+
 func TestRareRepairsThatAcceptNoRisk(t *testing.T) {
 	t.Parallel()
 	for name, seed := range map[string]uint64{
