@@ -23,6 +23,15 @@ func (w *world) planReset(ask engine.Reset) engine.Plan {
 	return plan
 }
 
+// planRetry plans a retry of the latest run with the id "o".
+func (w *world) planRetry(ask engine.Retry) engine.Plan {
+	h := hooks.Of(w.Cluster)
+	ask.Run = "o"
+	plan, err := h.Engine.PlanRetry(w.Context(), h.Node.View, ask)
+	w.succeeds(err)
+	return plan
+}
+
 // wantStatus waits for the latest run with the id "o" to end with a status.
 func (w *world) wantStatus(want workflows.Status) {
 	w.Helper()
@@ -163,6 +172,29 @@ func TestAResetDoesNotSpawnTheWorkOfAFailedRunAgainUnasked(t *testing.T) {
 		w.wantStatus(workflows.Completed)
 		wantRefusal(w, w.planReset(engine.Reset{Revision: 1}).Refusal, "is listed as a failure")
 		w.succeeds(w.planReset(engine.Reset{Revision: 1, Accept: workflows.RiskReplaced}).Refusal)
+	}, maker, fails)
+}
+
+func TestARetryThatStartsOverDoesNotSpawnTheWorkOfAFailedRunAgainUnasked(t *testing.T) {
+	fails := workflows.Define("fails", 1, func(workflows.Context, any) (int, error) { return 0, errors.New("declined") })
+	undo := workflows.NewStep("undo", func(context.Context, int) (int, error) { return 0, nil }, workflows.StepOptions{})
+	book := workflows.NewStep("book", func(context.Context, int) (int, error) { return 0, errors.New("full") },
+		workflows.StepOptions{Retry: workflows.Retry{Attempts: 2}})
+	maker := workflows.Define("maker", 1, func(ctx workflows.Context, _ any) (int, error) {
+		if _, err := fails.Spawn(ctx, nil, workflows.StartOptions{}); err != nil {
+			return 0, err
+		}
+		workflows.Compensate(ctx, func(ctx workflows.Context) error {
+			_, err := undo.Do(ctx, 0)
+			return err
+		})
+		return book.Do(ctx, 0)
+	})
+	inWorld(t, func(w *world) {
+		w.start("maker")
+		w.wantStatus(workflows.Failed)
+		wantRefusal(w, w.planRetry(engine.Retry{Accept: workflows.RiskRepeat}).Refusal, "is listed as a failure")
+		w.succeeds(w.planRetry(engine.Retry{Accept: workflows.RiskRepeat | workflows.RiskReplaced}).Refusal)
 	}, maker, fails)
 }
 

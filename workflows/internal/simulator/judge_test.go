@@ -112,7 +112,8 @@ func (w *world) isAccountedFor(r *seenRun) bool {
 		return true
 	}
 	parent := w.lastRun(flow.parent.flow())
-	return isRunning(parent) || w.isShown(parent) && parent.leaves(unfinished.ChildFailureUnread)
+	listsIt := func(p *seenRun) bool { return p != nil && w.isShown(p) && p.leaves(unfinished.ChildFailureUnread) }
+	return isRunning(parent) || listsIt(parent) || listsIt(w.run(r.Parent)) // a reset leaves the item with the old parent
 }
 
 // judgeDecisions checks that no later run takes up canceled or dismissed work.

@@ -44,12 +44,17 @@ func (w *world) resetLater(flow kind, eventKind string) {
 	w.log("reset %v: %v", r, w.resetTo(r, events[len(events)-1], 0))
 }
 
-// The replay leaves the update to the next call of the code, in which the run fails. The signal must join that call.
-func TestAResetRunEndsAlthoughASignalWaitsBehindAReplayedUpdate(t *testing.T) {
+func TestRareMixedScenarios(t *testing.T) {
 	t.Parallel()
-	s := drawMixed(40304)
-	if r := playMixed(t, s); len(r.breaches) > 0 {
-		t.Error(describe(s, r))
+	for name, seed := range map[string]uint64{
+		"a reset run ends while a signal waits behind a replayed update": 40304,
+		"a bulk retry repairs a spawned run, and starts its maker over":  67262,
+		"a run starts over, and is canceled before it repeats its child": 68735,
+	} {
+		s := drawMixed(seed)
+		if r := playMixed(t, s); len(r.breaches) > 0 {
+			t.Errorf("%s: %s", name, describe(s, r))
+		}
 	}
 }
 

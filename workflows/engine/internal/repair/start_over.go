@@ -160,15 +160,15 @@ func (p *planner) readSpawn(maker *rows.Run, o *operation, work *begunWork) erro
 	return cmp.Or(err, p.readChain(maker, last, work))
 }
 
-// checkNotRepairable adds a risk to a reset that spawns the work of a failed run again. A spawned run has no link to its
-// maker, so a later repair of it could not see that.
+// checkNotRepairable adds a risk to a repair that spawns the work of a failed run again. A spawned run has no link to its
+// maker, so a later repair of that run could not see the new spawn.
 func (p *planner) checkNotRepairable(r *rows.Run) error {
-	if p.ask.reset == nil || r.Status == rows.StatusRunning {
+	if r.Status == rows.StatusRunning {
 		return nil
 	}
 	state, err := failures.FailureState(p.v, r)
 	if state != "" {
-		p.risk(run.RiskReplaced, r, "the spawned run %s is listed as a failure, and its repair would repeat the new run's work; dismiss it after the reset", r.ID)
+		p.risk(run.RiskReplaced, r, "the spawned run %s is listed as a failure, and its repair would repeat the new run's work; dismiss it afterwards", r.ID)
 	}
 	return err
 }
