@@ -23,15 +23,6 @@ func (w *world) planReset(ask engine.Reset) engine.Plan {
 	return plan
 }
 
-// planRetry plans a retry of the latest run with the id "o".
-func (w *world) planRetry(ask engine.Retry) engine.Plan {
-	h := hooks.Of(w.Cluster)
-	ask.Run = "o"
-	plan, err := h.Engine.PlanRetry(w.Context(), h.Node.View, ask)
-	w.succeeds(err)
-	return plan
-}
-
 // wantStatus waits for the latest run with the id "o" to end with a status.
 func (w *world) wantStatus(want workflows.Status) {
 	w.Helper()
@@ -193,8 +184,8 @@ func TestARetryThatStartsOverDoesNotSpawnTheWorkOfAFailedRunAgainUnasked(t *test
 	inWorld(t, func(w *world) {
 		w.start("maker")
 		w.wantStatus(workflows.Failed)
-		wantRefusal(w, w.planRetry(engine.Retry{Accept: workflows.RiskRepeat}).Refusal, "is listed as a failure")
-		w.succeeds(w.planRetry(engine.Retry{Accept: workflows.RiskRepeat | workflows.RiskReplaced}).Refusal)
+		wantRefusal(w, w.refusalOfRetry(engine.Retry{Run: "o", Accept: workflows.RiskRepeat}), "is listed as a failure")
+		w.succeeds(w.refusalOfRetry(engine.Retry{Run: "o", Accept: workflows.RiskRepeat | workflows.RiskReplaced}))
 	}, maker, fails)
 }
 

@@ -55,7 +55,8 @@ func (w *world) excuseReset(r *seenRun, to event.Revision, plan *engine.Plan) {
 			cutOff = append(cutOff, other.flow.walk()...)
 		}
 	}
-	w.excuse("a reset", cutOff, bookedTwice, refundOwed)
+	revived := where(r.flow.walk(), func(p *part) bool { return strings.Contains(repeats, "step "+p.stepName()+", which has started again") })
+	w.excuse("a reset", append(cutOff, revived...), bookedTwice, refundOwed)
 	named := where(r.flow.find(book, lock), func(p *part) bool { return strings.Contains(repeats, p.refundName()) })
 	w.excuse("a reset's warning", named, refundedTwice)
 	if strings.Contains(repeats, "any step that was under way") {

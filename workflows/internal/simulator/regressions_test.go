@@ -50,6 +50,7 @@ func TestRareMixedScenarios(t *testing.T) {
 		"a reset run ends while a signal waits behind a replayed update": 40304,
 		"a bulk retry repairs a spawned run, and starts its maker over":  67262,
 		"a run starts over, and is canceled before it repeats its child": 68735,
+		"a reset keeps a failure while a retry repeats the failed step":  95781,
 	} {
 		s := drawMixed(seed)
 		if r := playMixed(t, s); len(r.breaches) > 0 {

@@ -68,6 +68,8 @@ type operation struct {
 	beganKept    bool // the operation began in the part of the history that is kept
 	succeeded    bool
 	losesSuccess bool           // the kept part of the history ends with its failure, but it succeeded in the discarded part
+	closedAt     event.Revision // the outcome that has closed the operation
+	revived      bool           // that outcome is a failure, which a repair in the discarded part has discarded
 	refused      bool           // a child that could not be started
 	cancelAt     event.Position // where the code first asked a child to end
 	run          uint64         // the number of the independent run that the operation started
@@ -134,7 +136,9 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 			w.addOutcome(at, kind, jsonread.Member(data, "data").Raw)
 		}
 	case run.KindReset:
-		if jsonread.Member(data, "retry").Kind == 0 && kept {
+		if !kept {
+			w.revive(history.ReadRecord(data).Failures)
+		} else if jsonread.Member(data, "retry").Kind == 0 {
 			for _, o := range w.ops {
 				if !o.failed { // The reset did not repeat an operation whose failure it kept.
 					o.position = 0
@@ -173,6 +177,13 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 		} else if openings[kind] != "" {
 			w.addOpening(at, kind, data)
 		}
+	}
+}
+
+// revive marks the operations that have started again, because a repair has discarded their failures.
+func (w *openWork) revive(failures []uint64) {
+	for _, o := range w.ops {
+		o.revived = o.revived || slices.Contains(failures, uint64(o.closedAt))
 	}
 }
 
@@ -221,7 +232,7 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	case w.forgotten[at.Revision]:
 		o.failed, o.err = true, r.ErrorType
 	case at.Revision <= w.cut:
-		o.closed = true
+		o.closed, o.closedAt = true, at.Revision
 	case kind == run.KindStepCompleted, kind == run.KindStepFailed:
 		var kept jsonwrite.Object
 		kept.Number("seq", o.seq).String("name", o.name).JSON("result", jsonread.Member(data, "result").Raw).JSON("error", jsonread.Member(data, "error").Raw)

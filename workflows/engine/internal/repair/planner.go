@@ -271,8 +271,11 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 		p.repeats("%s %s, which %s", work.sort, work.name, state)
 	}
 	for _, work := range open.sorted() {
-		if work.losesSuccess {
+		switch {
+		case work.losesSuccess:
 			p.repeats("%s, which has succeeded after the failure that the reset keeps", work)
+		case work.revived && work.closed:
+			p.repeats("%s, which has started again after the failure that the reset keeps, and may take effect", work)
 		}
 	}
 	p.listUnderWay(open, r.Is(rows.FlagBusy) || r.Status != rows.StatusRunning && r.Status != rows.StatusCompleted)
