@@ -281,7 +281,8 @@ const (
 	// UnfinishedStays leaves a run's unfinished work with that run, unless a retry, or a reset that discards only
 	// compensations, replaces it. A child that is terminated before its first commit lists no open call.
 	UnfinishedStays = 8
-	// ResetKeepsWaits lets a wait for an event that is open at a reset search from the position at which it began.
+	// ResetKeepsWaits lets a wait for an event that is open at a reset search from the position at which it began. It also
+	// keeps a reset from starting an operation again whose outcome a retry has delivered.
 	ResetKeepsWaits = 8
 	// EveryPlanIsCurrent refuses a reset that drops signals if the run has gone on since the reset was planned, like any
 	// other reset.

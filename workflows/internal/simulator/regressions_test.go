@@ -65,6 +65,7 @@ func TestRareRepairsThatAcceptNoRisk(t *testing.T) {
 		"a reset meets a paused child that a person has canceled": 7606,
 		"a retry meets a canceled child that was reset":           14489,
 		"a reset keeps a cancel, and discards its refund":         15008,
+		"a reset keeps the result that a retry has given a child": 1263,
 	} {
 		s := drawUnasked(seed)
 		if r := playMixed(t, s); len(r.breaches) > 0 {

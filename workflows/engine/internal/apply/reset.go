@@ -223,7 +223,7 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 		rows.Deliver(x.tx, next, run.KindChildCompleted, rows.Clone(child))
 	}
 	keepSpawns(x.tx, next, o.Spawns)
-	keepOpenWaits(x.tx, next, o.Decisions)
+	keepAskedAgain(x.tx, next, o.Decisions)
 	if o.Retry == nil {
 		return nil
 	}

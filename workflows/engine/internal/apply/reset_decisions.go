@@ -62,13 +62,18 @@ func passUpdates(tx *core.Tx, r, next *rows.Run, d *runop.Decisions) error {
 	return nil
 }
 
-// keepOpenWaits lets the waits that the new run asks for again search from where they began; see execution.askAgain.
-func keepOpenWaits(tx *core.Tx, next *rows.Run, d *runop.Decisions) {
+// keepAskedAgain stores what happens to the operations that the new run asks for again; see execution.askAgain. An open
+// wait searches from where it began, and an answered operation does not start.
+func keepAskedAgain(tx *core.Tx, next *rows.Run, d *runop.Decisions) {
 	if d == nil {
 		return
 	}
 	for _, k := range d.OpenWaits {
 		next.Marks |= rows.MarkRetried
 		tx.Put(rows.PairKey(rows.KindKept, next.Number, k.Seq), rows.Pair(runop.KeptWait, k.Value))
+	}
+	for _, seq := range d.Answered {
+		next.Marks |= rows.MarkRetried
+		tx.Put(rows.PairKey(rows.KindKept, next.Number, seq), rows.Pair(runop.KeptAsIs, 0))
 	}
 }

@@ -70,6 +70,8 @@ type operation struct {
 	losesSuccess bool           // the kept part of the history ends with its failure, but it succeeded in the discarded part
 	closedAt     event.Revision // the outcome that has closed the operation
 	revived      bool           // that outcome is a failure, which a repair in the discarded part has discarded
+	askedAgain   bool           // a kept retry makes the code ask for it again, and no kept event shows that yet
+	answered     bool           // its outcome was recorded before the code had asked again
 	refused      bool           // a child that could not be started
 	cancelAt     event.Position // where the code first asked a child to end
 	run          uint64         // the number of the independent run that the operation started
@@ -136,9 +138,14 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 			w.addOutcome(at, kind, jsonread.Member(data, "data").Raw)
 		}
 	case run.KindReset:
-		if !kept {
+		switch {
+		case !kept:
 			w.revive(history.ReadRecord(data).Failures)
-		} else if jsonread.Member(data, "retry").Kind == 0 {
+		case jsonread.Member(data, "retry").Kind != 0:
+			for _, o := range w.ops {
+				o.askedAgain = o.askedAgain || o.sort != sortStep && !o.closed && !o.answered
+			}
+		default:
 			for _, o := range w.ops {
 				if !o.failed { // The reset did not repeat an operation whose failure it kept.
 					o.position = 0
@@ -202,6 +209,7 @@ func (w *openWork) addOpening(at *log.Record, kind string, data []byte) {
 		o.beganKept = at.Revision <= w.cut
 	}
 	o.closed, o.failed = false, false
+	o.askedAgain = o.askedAgain && at.Revision > w.cut
 	if kind == run.KindStepStarted {
 		o.once, o.running, o.unknown = true, true, true
 	}
@@ -232,7 +240,7 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	case w.forgotten[at.Revision]:
 		o.failed, o.err = true, r.ErrorType
 	case at.Revision <= w.cut:
-		o.closed, o.closedAt = true, at.Revision
+		o.closed, o.closedAt, o.answered = true, at.Revision, o.askedAgain
 	case kind == run.KindStepCompleted, kind == run.KindStepFailed:
 		var kept jsonwrite.Object
 		kept.Number("seq", o.seq).String("name", o.name).JSON("result", jsonread.Member(data, "result").Raw).JSON("error", jsonread.Member(data, "error").Raw)

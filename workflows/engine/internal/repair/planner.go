@@ -250,6 +250,7 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 		return err
 	}
 	p.plan.op = o
+	answered := p.closeAnswered(open)
 	for _, work := range open.open() {
 		ended := func(child []byte) bool { return jsonread.NumberOf(child, "seq") == work.seq }
 		if !work.takesEffect() || p.compensations[call{r.Number, work.seq}] || slices.ContainsFunc(o.Children, ended) {
@@ -282,6 +283,7 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 	if err := p.checkRisks(r, o, open, nil); err != nil {
 		return err
 	}
+	o.Decisions.Answered = answered
 	return cmp.Or(noteDiscardedCalls(p.v, r, o, open), p.willReplay(r, o))
 }
 

@@ -15,7 +15,7 @@ import (
 // It is encoded in ResetRun.decisions. The protobuf fields are:
 //
 //	1 always true | 2 dismissed | 3 canceling | 4 repeated reopened | 5 repeated dropped | 6 older |
-//	7 only compensations | 8 repeated open wait: 1 seq, 3 value
+//	7 only compensations | 8 repeated open wait: 1 seq, 3 value | 9 repeated answered
 type Decisions struct {
 	Dismissed, Canceling bool
 	Older                bool     // the person accepts that the id has had later runs
@@ -26,6 +26,9 @@ type Decisions struct {
 	// OpenWaits has the waits for events that a reset asks for again. Each keeps the position in its field Value. It needs
 	// feature.ResetKeepsWaits.
 	OpenWaits []KeptWork
+	// Answered has the numbers of the operations that the new run asks for although it has their outcomes. They must not
+	// start again. It needs feature.ResetKeepsWaits.
+	Answered []uint64
 }
 
 func (d *Decisions) encode() []byte {
@@ -41,6 +44,9 @@ func (d *Decisions) encode() []byte {
 	}
 	for _, k := range d.OpenWaits {
 		b = wire.AppendMessage(b, 8, wire.AppendUint(wire.AppendUint(nil, 1, k.Seq), 3, k.Value))
+	}
+	for _, seq := range d.Answered {
+		b = wire.AppendUint(b, 9, seq)
 	}
 	return wire.AppendBool(wire.AppendBool(b, 6, d.Older), 7, d.OnlyCompensations)
 }
@@ -59,7 +65,7 @@ func LevelOfReset(o Reset) uint32 {
 	if o.Decisions != nil && o.Decisions.OnlyCompensations {
 		return feature.UnfinishedStays
 	}
-	if o.Decisions != nil && len(o.Decisions.OpenWaits) > 0 {
+	if o.Decisions != nil && len(o.Decisions.OpenWaits)+len(o.Decisions.Answered) > 0 {
 		return feature.ResetKeepsWaits
 	}
 	level := uint32(feature.First)
@@ -97,6 +103,10 @@ func decodeDecisions(field *wire.Fields) *Decisions {
 			k, err := decodeKept(f.Bytes, limits.MaxAncestors)
 			f.Fail(err)
 			d.OpenWaits = append(d.OpenWaits, k)
+		case f.Number == 9:
+			var seq uint64
+			f.SetUint64(&seq)
+			d.Answered = append(d.Answered, seq)
 		default:
 			f.Unknown()
 		}
@@ -104,8 +114,8 @@ func decodeDecisions(field *wire.Fields) *Decisions {
 	if len(d.Reopened)+len(d.Dropped) > limits.MaxEvents {
 		f.Failf("decisions: has more updates than a run can have")
 	}
-	if len(d.OpenWaits) > limits.MaxOpen {
-		f.Failf("decisions: has more waits than a run can have")
+	if max(len(d.OpenWaits), len(d.Answered)) > limits.MaxOpen {
+		f.Failf("decisions: has more open operations than a run can have")
 	}
 	field.Fail(f.Err())
 	return d
