@@ -62,10 +62,11 @@ func TestRareMixedScenarios(t *testing.T) {
 func TestRareRepairsThatAcceptNoRisk(t *testing.T) {
 	t.Parallel()
 	for name, seed := range map[string]uint64{
-		"a reset meets a paused child that a person has canceled": 7606,
-		"a retry meets a canceled child that was reset":           14489,
-		"a reset keeps a cancel, and discards its refund":         15008,
-		"a reset keeps the result that a retry has given a child": 1263,
+		"a reset meets a paused child that a person has canceled":        7606,
+		"a retry meets a canceled child that was reset":                  14489,
+		"a reset keeps a cancel, and discards its refund":                15008,
+		"a reset keeps the result that a retry has given a child":        1263,
+		"a reset repeats a renamed step beside a step with its old name": 27024,
 	} {
 		s := drawUnasked(seed)
 		if r := playMixed(t, s); len(r.breaches) > 0 {

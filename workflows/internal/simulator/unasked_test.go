@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/workflows"
@@ -79,7 +80,9 @@ var listedCall = regexp.MustCompile(`^(step|request|child|spawned run) ([^ ,]+),
 func (w *world) allowListed(r *seenRun, plan *engine.Plan) {
 	const why = "a reset's list of new keys"
 	own := where(r.flow.first().walk()[1:], func(p *part) bool { return p.parent.flow() == r.flow || p.is(update) })
-	for _, line := range plan.Repeats {
+	// A breach uses the first allowance that fits. The old name fits a renamed step too, so the new name comes first.
+	isRenamed := func(line string) bool { return strings.HasPrefix(line, "step "+renamedStep+",") }
+	for _, line := range append(where(plan.Repeats, isRenamed), slices.DeleteFunc(slices.Clone(plan.Repeats), isRenamed)...) {
 		match := listedCall.FindStringSubmatch(line)
 		if match == nil {
 			continue
