@@ -67,6 +67,7 @@ func TestRareRepairsThatAcceptNoRisk(t *testing.T) {
 		"a reset keeps a cancel, and discards its refund":                15008,
 		"a reset keeps the result that a retry has given a child":        1263,
 		"a reset repeats a renamed step beside a step with its old name": 27024,
+		"a reset meets a spawned run that was canceled and then reset":   32979,
 	} {
 		s := drawUnasked(seed)
 		if r := playMixed(t, s); len(r.breaches) > 0 {

@@ -313,17 +313,21 @@ func (p *planner) riskEnd(r *rows.Run, fact string) {
 	p.plan.addRisks(run.Risk{Kind: run.RiskDecided, Run: string(r.ID), Why: why, Fact: fact})
 }
 
-// checkChildDecisions adds a risk if the parent's retry or reset revives a child that a person has dismissed,
-// terminated or canceled.
-func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
-	var cancel *log.Record
-	reason := ""
-	err := history.EachRecord(p.v, child, func(at *log.Record, e *event.Event) error {
+// firstCancel returns the first cancel in a run's history, or nil. A cancel by the run's timeout does not count.
+func (p *planner) firstCancel(r *rows.Run) (cancel *log.Record, reason string, err error) {
+	err = history.EachRecord(p.v, r, func(at *log.Record, e *event.Event) error {
 		if cancel == nil && e.Type == run.HistoryPrefix+run.KindCancelRequested && !isTimeout(e) {
 			cancel, reason = at, jsonread.TextIn(e.Data, "reason")
 		}
 		return nil
 	})
+	return cancel, reason, err
+}
+
+// checkChildDecisions adds a risk if the parent's retry or reset revives a child that a person has dismissed,
+// terminated or canceled.
+func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
+	cancel, reason, err := p.firstCancel(child)
 	if err != nil {
 		return err
 	}

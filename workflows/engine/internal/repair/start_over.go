@@ -155,9 +155,18 @@ func (p *planner) readSpawn(maker *rows.Run, o *operation, work *begunWork) erro
 	}
 	if r != nil {
 		p.checkNotOpen(r)
-		err = cmp.Or(p.checkDecisions(r, false), p.checkNotRepairable(r))
+		err = cmp.Or(p.checkSpawnDecisions(r), p.checkNotRepairable(r))
 	}
 	return cmp.Or(err, p.readChain(maker, last, work))
+}
+
+// checkSpawnDecisions is like checkDecisions, but also finds a cancel that only the history knows after a reset.
+func (p *planner) checkSpawnDecisions(r *rows.Run) error {
+	cancel, _, err := p.firstCancel(r)
+	if cancel != nil {
+		p.riskEnd(r, run.FactCanceled)
+	}
+	return cmp.Or(err, p.checkDecisions(r, cancel != nil))
 }
 
 // checkNotRepairable adds a risk to a repair that spawns the work of a failed run again. A spawned run has no link to its
