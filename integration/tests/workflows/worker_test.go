@@ -29,7 +29,7 @@ const flowEnv = "EDRI_TEST_FLOWS"
 var flowRoles = map[string]func(c *client.Client) []workflows.Defined{
 	"trial": trialFlows, "slow": slowFlows, "strict": strictFlows, "tally": tallyFlows,
 	"broken": fragileFlows(true), "mended": fragileFlows(false),
-	"v1": versionFlows(1), "v2": versionFlows(2), "queued": queuedFlows,
+	"v1": versionFlows(1), "v2": versionFlows(2), "queued": queuedFlows, "frozen": frozenFlows,
 }
 
 func runFlows(spec string) error {

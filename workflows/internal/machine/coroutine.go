@@ -29,7 +29,7 @@ type coroutines struct {
 	current *coroutine
 	// back is the channel on which the running coroutine returns control to the goroutine that schedules it.
 	back  chan struct{}
-	timer *time.Timer   // fires when the running coroutine exceeds the time limit
+	timer *time.Timer   // measures how long the running coroutine takes
 	limit time.Duration // how long a coroutine may run without waiting
 
 	// running is the coroutine that may call the API, or nil. It is atomic because other goroutines read it.
@@ -135,11 +135,6 @@ func (s *coroutines) turn(stop func() bool) {
 // run resumes a coroutine, and waits until it parks, exits or exceeds the time limit.
 func (s *coroutines) run(co *coroutine) {
 	s.current = co
-	if s.timer == nil {
-		s.timer = time.NewTimer(s.limit)
-	} else {
-		s.timer.Reset(s.limit)
-	}
 	if co.started {
 		s.running.Store(co)
 		co.resume <- struct{}{}
@@ -147,20 +142,39 @@ func (s *coroutines) run(co *coroutine) {
 		co.started = true
 		go co.main()
 	}
-	select {
-	case <-s.back:
-		s.timer.Stop()
+	if s.comesBack() {
 		s.current = nil
-	case <-s.timer.C:
-		s.closing.Store(true)
-		s.mu.Lock()
-		s.stuck = true
-		s.mu.Unlock()
-		if s.stuckCount != nil {
-			s.stuckCount.Add(1)
-		}
-		close(s.abandoned)
+		return
 	}
+	s.closing.Store(true)
+	s.mu.Lock()
+	s.stuck = true
+	s.mu.Unlock()
+	if s.stuckCount != nil {
+		s.stuckCount.Add(1)
+	}
+	close(s.abandoned)
+}
+
+// comesBack waits for the running coroutine to return control, and reports false if it exceeds the time limit.
+//
+// It counts the limit in parts. If the whole process is frozen, as on a suspended machine, the code loses only one part.
+func (s *coroutines) comesBack() bool {
+	const parts = 10
+	for range parts {
+		if s.timer == nil {
+			s.timer = time.NewTimer(s.limit / parts)
+		} else {
+			s.timer.Reset(s.limit / parts)
+		}
+		select {
+		case <-s.back:
+			s.timer.Stop()
+			return true
+		case <-s.timer.C:
+		}
+	}
+	return false
 }
 
 func (co *coroutine) main() {
