@@ -1,23 +1,30 @@
 package repair
 
-import "github.com/edri-io/edri/internal/format/feature"
+import (
+	"slices"
+
+	"github.com/edri-io/edri/internal/format/feature"
+)
 
 // After a retry, the code asks again for its open operations. An outcome that is already known is recorded before that
 // request, and the cluster then ignores the request:
 //
 //	reset (a retry)   child.completed   code.called   child.started
 //
-// A reset to a point between the outcome and the request makes the new run send the request. The cluster must ignore it
-// there too. Otherwise the work would start again, although nothing waits for it.
+// So such a request does not open the operation again. A later repair may cut the history between the outcome and the
+// request. The new run then sends the request, and the cluster must ignore it there too. Otherwise the work would start
+// again, although nothing waits for it.
 
-// closeAnswered marks such operations as ended. It returns the numbers of the operations that a reset asks for again.
-func (p *planner) closeAnswered(open *openWork) (seqs []uint64) {
-	if p.v.Feature < feature.ResetKeepsWaits {
-		return nil
-	}
-	for _, o := range open.sorted() {
-		o.closed = o.closed || o.answered
-		if o.answered && o.askedAgain {
+// answered returns the operations that have ended, and that the new run still asks for.
+func (w *openWork) answered() []*operation {
+	return slices.DeleteFunc(w.sorted(), func(o *operation) bool { return !o.closed || !o.answered || !o.askedAgain })
+}
+
+// keepAnswered returns the numbers of the answered operations, which a reset must not start. Below the feature level
+// for that, it marks them as open, so that the plan lists them as repeated.
+func (p *planner) keepAnswered(open *openWork) (seqs []uint64) {
+	for _, o := range open.answered() {
+		if o.closed = p.v.Feature >= feature.ResetKeepsWaits; o.closed {
 			seqs = append(seqs, o.seq)
 		}
 	}

@@ -143,10 +143,13 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 			w.revive(history.ReadRecord(data).Failures)
 		case jsonread.Member(data, "retry").Kind != 0:
 			for _, o := range w.ops {
-				o.askedAgain = o.askedAgain || o.sort != sortStep && !o.closed && !o.answered
+				if o.sort != sortStep && !o.closed {
+					o.askedAgain, o.answered = true, false
+				}
 			}
 		default:
 			for _, o := range w.ops {
+				o.answered = o.answered && o.closed
 				if !o.failed { // The reset did not repeat an operation whose failure it kept.
 					o.position = 0
 					o.unknown = o.unknown && o.closed // a step that has ended in doubt stays in doubt
@@ -208,8 +211,12 @@ func (w *openWork) addOpening(at *log.Record, kind string, data []byte) {
 		o.data, o.position, o.time = rows.Clone(data), at.Position, time.Unix(0, at.Stamp)
 		o.beganKept = at.Revision <= w.cut
 	}
-	o.closed, o.failed = false, false
+	isLate := o.askedAgain && o.answered // see answered.go
 	o.askedAgain = o.askedAgain && at.Revision > w.cut
+	if isLate {
+		return
+	}
+	o.closed, o.failed = false, false
 	if kind == run.KindStepStarted {
 		o.once, o.running, o.unknown = true, true, true
 	}
@@ -226,7 +233,7 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	}
 	o.running = false
 	o.succeeded = o.succeeded || kind == run.KindStepCompleted || kind == run.KindStepResolved && r.ErrorType == ""
-	o.losesSuccess = o.losesSuccess || o.closed && at.Revision > w.cut && (kind == run.KindStepCompleted || kind == run.KindChildCompleted)
+	o.losesSuccess = o.losesSuccess || o.closed && at.Revision > w.cut && (o.succeeded || kind == run.KindChildCompleted)
 	o.refused = kind == run.KindChildFailed && slices.Contains(refusalsOfStart, r.ErrorType)
 	if o.sort == sortSpawn {
 		o.run = jsonread.NumberOf(data, "run")
@@ -238,7 +245,7 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	case o.closed, o.settled:
 	case r.Retries, r.Blocks, kind == run.KindTimerFired && o.sort != sortTimer: // another attempt follows
 	case w.forgotten[at.Revision]:
-		o.failed, o.err = true, r.ErrorType
+		o.failed, o.err, o.answered = true, r.ErrorType, o.askedAgain
 	case at.Revision <= w.cut:
 		o.closed, o.closedAt, o.answered = true, at.Revision, o.askedAgain
 	case kind == run.KindStepCompleted, kind == run.KindStepFailed:

@@ -250,7 +250,7 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 		return err
 	}
 	p.plan.op = o
-	answered := p.closeAnswered(open)
+	answered := p.keepAnswered(open)
 	for _, work := range open.open() {
 		ended := func(child []byte) bool { return jsonread.NumberOf(child, "seq") == work.seq }
 		if !work.takesEffect() || p.compensations[call{r.Number, work.seq}] || slices.ContainsFunc(o.Children, ended) {

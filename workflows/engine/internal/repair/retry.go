@@ -248,6 +248,10 @@ func (p *planner) continueRun(r *rows.Run, n *ending, causes []failedWork, cut e
 			plan.Work = append(plan.Work, k)
 		}
 	}
+	for _, work := range open.answered() {
+		plan.Work = append(plan.Work, runop.KeptWork{Seq: work.seq, Mode: runop.KeptAsIs})
+	}
+	slices.SortFunc(plan.Work, func(a, b runop.KeptWork) int { return cmp.Compare(a.Seq, b.Seq) })
 	if open.canceling {
 		plan.Flags |= runop.PlanCanceling
 	}
