@@ -24,8 +24,10 @@ func (w *openWork) answered() []*operation {
 // for that, it marks them as open, so that the plan lists them as repeated.
 func (p *planner) keepAnswered(open *openWork) (seqs []uint64) {
 	for _, o := range open.answered() {
-		if o.closed = p.v.Feature >= feature.ResetKeepsWaits; o.closed {
+		if p.v.Feature >= feature.ResetKeepsWaits {
 			seqs = append(seqs, o.seq)
+		} else {
+			o.closed = false
 		}
 	}
 	return seqs
